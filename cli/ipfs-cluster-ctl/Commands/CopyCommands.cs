@@ -123,7 +123,8 @@ internal static class CopyCommands
         if (last > 0)
         {
             var certain = FormatSubject(last - summary.Verifying);
-            throw new CommandException(Stopping, $"{certain} no reliable copy on another peer. {CopyOutput.FormatAdvice(summary)}");
+            var advice = CopyOutput.FormatAdvice(summary) + (summary.Refusal is { } refusal ? $". Also, {refusal.Message}" : "");
+            throw new CommandException(Stopping, $"{certain} no reliable copy on another peer. {advice}");
         }
     }
 

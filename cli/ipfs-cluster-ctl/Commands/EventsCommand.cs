@@ -16,8 +16,9 @@ internal static class EventsCommand
         Description = """
             Prints each new event of the cluster until it is interrupted. The types are
             pin.added, pin.removed, pin.replicated, pin.failed, pin.degraded, pin.healed,
-            peer.away, peer.back, peer.replaced, peer.maintenance_started,
-            peer.maintenance_ended, job.ended, site.published and site.failed, and
+            peer.away, peer.back, peer.replaced, peer.restarted, peer.joined,
+            peer.removed, peer.maintenance_started, peer.maintenance_ended, job.started,
+            job.ended, site.published and site.failed, and
             request.added, request.removed and request.failed for the pins of other users.
             Administrators also get the group audit, which says who has changed users,
             keys, sites and denials.

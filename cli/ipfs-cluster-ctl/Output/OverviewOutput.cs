@@ -105,6 +105,8 @@ internal static class OverviewOutput
         if (progress is not { Settled: false, RemainingBytes: > 0 })
             return "";
         var left = $": {HumanReadable.Count(progress.RemainingPins, "pin")} ({HumanReadable.Bytes((ulong)progress.RemainingBytes)}) left";
+        if (progress.StallTime is { } stall)
+            return $"{left}, last progress {HumanReadable.Age(GoTime.FromUnix(stall.Seconds), now)}";
         var rate = progress.BytesPerSecond > 0 ? $" at {HumanReadable.Bytes((ulong)progress.BytesPerSecond)}/s" : "";
         return left + rate + (progress.TimeLeft is { } time
             ? $", done {HumanReadable.Age(GoTime.FromUnix(now.UnixSeconds + time.Seconds), now)}"

@@ -63,7 +63,7 @@ public sealed class ObserverTests : IAsyncLifetime
     public async Task Copies_are_counted_only_for_readers_and_a_returning_one_misses_nothing()
     {
         var demand = new CopyDemand(Peer.State, Peer.Clock);
-        var copies = Peer.Create<CopyObserver>(demand);
+        var copies = Peer.Create<CopyObserver>(demand, new FakeFailedPins());
         await _cluster.PinAsync([1]);
         Assert.Empty(await StepAsync(copies));
         var idle = copies.WaitAsync(default);
@@ -78,6 +78,78 @@ public sealed class ObserverTests : IAsyncLifetime
         Assert.Empty(await StepAsync(copies));
         using var reader = demand.Register();
         Assert.Equal(600, (await StepAsync(copies)).Length);
+    }
+
+    [Fact]
+    public async Task A_failed_pin_gets_one_event_without_readers_and_none_when_they_come()
+    {
+        var demand = new CopyDemand(Peer.State, Peer.Clock);
+        var failures = new FakeFailedPins();
+        var copies = Peer.Create<CopyObserver>(demand, failures);
+        demand.Register().Dispose();
+        await _cluster.PinAsync([1]);
+        await StepAsync(copies);
+        _cluster.Pass(TimeSpan.FromHours(1));
+
+        _cluster.Set(2, CopyState.Failed);
+        await _cluster.PinAsync([2]);
+        await _cluster.PinAsync([1, 2], minimum: 1);
+        failures.Cids.AddRange([Cid(2), Cid(3)]);
+        Assert.Empty(await StepAsync(copies));
+        Assert.Equal(["pin.failed p2"], await PassAsync());
+        Assert.Empty(await PassAsync());
+
+        // An idle cluster is asked nothing more.
+        var reads = failures.Reads;
+        Assert.Empty(await PassAsync());
+        Assert.Equal(reads, failures.Reads);
+
+        using var reader = demand.Register();
+        Assert.Equal(["pin.replicated"], await PassAsync());
+
+        Task<string[]> PassAsync()
+        {
+            _cluster.Pass(TimeSpan.FromSeconds(20));
+            return StepAsync(copies);
+        }
+    }
+
+    [Fact]
+    public async Task Joins_and_removals_get_one_event_and_a_removed_peer_is_not_away()
+    {
+        Peer.HaveFreeSpace(4);
+        _cluster.Peerset.Members.Remove(Id(4));
+        Assert.Empty(await StepAsync(Peer.Create<MemberObserver>()));
+        _cluster.Peerset.Members.Add(Id(4));
+        _cluster.Peerset.Members.Remove(Id(2));
+        Assert.Equal(["peer.joined p4", "peer.removed p2"], await StepAsync(Peer.Create<MemberObserver>()));
+        Assert.Empty(await StepAsync(Peer.Create<MemberObserver>()));
+
+        var peers = Peer.Create<PeerObserver>();
+        _cluster.Kill(2);
+        peers.OnAlert(Id(2));
+        Assert.Empty(await StepAsync(peers));
+    }
+
+    [Fact]
+    public async Task A_rebalance_is_running_until_its_last_move_is_confirmed()
+    {
+        var jobs = Peer.Create<JobObserver>((PeerId _, V1.ScrubRequest _, CancellationToken _) => Task.FromResult(new V1.ScrubResponse()));
+        var rebalance = Peer.Get<Figures.IRebalanceTracker>();
+        Peer.Copies.Confirms = false;
+        await _cluster.PinAsync([1]);
+        await _cluster.Commands.StartAsync(ClusterJobType.Rebalance, default, default);
+        await _cluster.Commands.MoveAsync(Cid(1), [Id(2)], default);
+        await StepAsync(jobs);
+        await _cluster.Commands.CancelAsync(ClusterJobType.Rebalance, default, default);
+        await StepAsync(jobs);
+        Assert.True(rebalance.IsRunning);
+        Assert.Equal(1, (await _cluster.Survey.SurveyMovesInProgressAsync(default)).Confirming);
+
+        Peer.Copies.Confirms = true;
+        await _cluster.RunAsync();
+        Assert.Equal(["job.ended rebalance"], await StepAsync(jobs));
+        Assert.False(rebalance.IsRunning);
     }
 
     [Fact]
@@ -138,28 +210,30 @@ public sealed class ObserverTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Jobs_end_with_one_event_when_their_last_copy_has_arrived()
+    public async Task Jobs_start_with_one_event_and_end_with_one_after_their_last_copy()
     {
         var scrub = new Contracts.V1.ScrubResponse { Remaining = 1, Damaged = 2 };
         var jobs = Peer.Create<JobObserver>((PeerId _, V1.ScrubRequest _, CancellationToken _) => Task.FromResult(scrub));
         Peer.State.Jobs.Removed += jobs.OnJobRemoved;
         await _cluster.PinAsync([1]);
         await _cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
-        Assert.Empty(await StepAsync(jobs));
+        Assert.Equal(["job.started drain p1"], await StepAsync(jobs));
         await _cluster.Commands.CancelAsync(ClusterJobType.Drain, Id(1), default);
         Assert.Equal(["job.ended drain p1 it was withdrawn"], await StepAsync(jobs));
 
         Peer.Copies.Confirms = false;
         await _cluster.Commands.StartAsync(ClusterJobType.Drain, Id(1), default);
         await _cluster.RunAsync();
-        Assert.Empty(await StepAsync(jobs));
+        Assert.Equal(["job.started drain p1"], await StepAsync(jobs));
         Peer.Copies.Confirms = true;
         await _cluster.RunAsync();
         Assert.Equal(["job.ended drain p1"], await StepAsync(jobs));
         await _cluster.Commands.CancelAsync(ClusterJobType.Drain, Id(1), default);
         await _cluster.Commands.StartAsync(ClusterJobType.Repair, default, default);
         jobs.OnScrubStarted(Id(2), default);
-        Assert.Empty(await StepAsync(jobs));
+        jobs.OnScrubStarted(Id(2), default);
+        Assert.Equal(["job.started repair"], await StepAsync(jobs));
+        Assert.Single(Peer.State.ReadEvents(new(EventTypes.Select([EventTypes.JobStarted]))), static each => each.Job == "scrub");
         await _cluster.RunAsync();
         scrub.Remaining = 0;
         Assert.Equal(["job.ended repair", "job.ended scrub p2 2 copies are damaged"], await StepAsync(jobs));
@@ -167,7 +241,7 @@ public sealed class ObserverTests : IAsyncLifetime
         // No step sees this order.
         await _cluster.Commands.StartAsync(ClusterJobType.Repair, default, default);
         await _cluster.RunAsync();
-        Assert.Equal(["job.ended repair"], await StepAsync(jobs));
+        Assert.Equal(["job.started repair", "job.ended repair"], await StepAsync(jobs));
 
         var cursor = Peer.State.Journal.End.ToString();
         jobs.OnCompleted(new(JobKind.Expiry), default);
@@ -190,5 +264,18 @@ public sealed class ObserverTests : IAsyncLifetime
             await observer.StepAsync(default);
         var events = Peer.State.ReadEvents(new(EventTypes.Select([])), cursor);
         return [.. events.Select(e => string.Join(' ', new[] { e.Type, e.Job, e.PeerName, e.Reason }.Where(text => text != "")))];
+    }
+
+    private sealed class FakeFailedPins : IFailedPinSource
+    {
+        public List<Ipld.Cid> Cids { get; } = [];
+
+        public int Reads { get; private set; }
+
+        public Task<(IReadOnlyCollection<Ipld.Cid> Failed, bool IsBusy)> ReadAsync(CancellationToken cancellationToken)
+        {
+            Reads++;
+            return Task.FromResult<(IReadOnlyCollection<Ipld.Cid>, bool)>((Cids, false));
+        }
     }
 }

@@ -94,13 +94,15 @@ public sealed class OutageEventTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_move_names_its_peers_and_is_found_by_their_names()
+    public async Task A_move_names_its_peers_and_is_found_by_their_names_or_its_CID()
     {
         await _cluster.PinAsync([1, 2]);
         await _cluster.Commands.MoveAsync(Cid(1), [Id(2), Id(3)], default);
         await _cluster.RunAsync();
         Assert.Equal(["p1 > ", "p1 > p3"], List("p1").Select(static move => $"{Join(move.SourcePeers)} > {Join(move.TargetPeers)}"));
         Assert.Empty(List("p2"));
+        Assert.Equal(3, List($" https://example.org/ipfs/{Cid(1)}/ ").Count);
+        Assert.Empty(List($"{Cid(2)}"));
 
         static string Join(IEnumerable<PeerName> peers) => string.Join(',', peers.Select(static peer => peer.Name));
     }

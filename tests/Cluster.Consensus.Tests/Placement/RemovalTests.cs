@@ -40,11 +40,27 @@ public sealed class RemovalTests
         var error = await Assert.ThrowsAsync<ClusterException>(() => cluster.Peer.Membership.RemoveAsync(Id(1), default));
         Assert.Contains("Raft needs 3 of the 4 remaining members and 2 of them run", error.Message);
         Assert.EndsWith($"{Id(3)}, {Id(4)}", error.Message);
+        Assert.Equal((Contracts.ErrorCause.MajorityAtRisk, $"{Id(3)},{Id(4)}"), (error.Cause, error.Facts["down"]));
         Assert.Empty(cluster.Peer.State.Jobs.All);
 
         await cluster.Peer.Membership.RemoveAsync(Id(3), default);
         await cluster.Peer.Membership.RemoveAsync(Id(1), default, force: true);
         Assert.DoesNotContain(Id(1), cluster.Peerset.Members);
+    }
+
+    [Fact]
+    public async Task A_refused_maintenance_gives_the_last_copies_and_the_majority()
+    {
+        await using var cluster = new MoveFixture(Manual, 1, 2);
+        await cluster.PinAsync([1]);
+        cluster.Set(3, CopyState.Absent);
+        cluster.Set(4, CopyState.Absent);
+
+        var error = await Assert.ThrowsAsync<ClusterException>(
+            () => cluster.Commands.StartMaintenanceAsync(Id(1), TimeSpan.FromHours(1), default));
+
+        Assert.Equal((Contracts.ErrorCause.LastCopies, "MAJORITY_AT_RISK"), (error.Cause, error.Facts["also"]));
+        Assert.Equal(("1", "2", $"{Id(3)},{Id(4)}"), (error.Facts["count"], error.Facts["left"], error.Facts["down"]));
     }
 
     [Theory]

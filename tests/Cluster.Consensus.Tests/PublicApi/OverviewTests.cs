@@ -126,8 +126,20 @@ public sealed class OverviewTests
         var progress = estimator.Observe(start.AddSeconds(10), 5, 900);
         Assert.Equal((90, 10, 1000), (progress.TimeLeft.Seconds, progress.TotalPins, progress.TotalBytes));
         Assert.Equal(10, progress.BytesPerSecond);
-        Assert.NotNull(estimator.Observe(start.AddMinutes(5), 5, 900).TimeLeft);
-        Assert.Null(estimator.Observe(start.AddMinutes(10), 5, 900).TimeLeft);
+        Assert.NotNull(estimator.Observe(start.AddSeconds(39), 5, 900).TimeLeft);
+
+        var stalled = estimator.Observe(start.AddSeconds(40), 5, 900);
+        Assert.Equal((null, 0, 10), (stalled.TimeLeft, stalled.BytesPerSecond, stalled.StallTime.Seconds));
+        Assert.NotNull(estimator.Observe(start.AddSeconds(50), 5, 800).TimeLeft);
+    }
+
+    [Fact]
+    public void Pins_that_get_blocked_are_no_progress()
+    {
+        var estimator = new ProgressEstimator();
+        estimator.Observe(DateTimeOffset.UnixEpoch, 10, 1000);
+        var progress = estimator.Observe(DateTimeOffset.UnixEpoch.AddSeconds(2), 10, 100, blocked: 9);
+        Assert.Equal((null, 0), (progress.TimeLeft, progress.BytesPerSecond));
     }
 
     [Fact]

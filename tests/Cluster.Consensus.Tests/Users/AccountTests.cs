@@ -93,6 +93,9 @@ public sealed class AccountTests : IAsyncLifetime
         await RejectAsync($"--force: {Other}", SuspendAsync(new() { Name = "alice" }));
         Assert.Equal([$"{Other}"], (await SuspendAsync(new() { Name = "bob", Force = true })).UnconfirmedPeers);
         Assert.Null(Access.Users["alice"].Suspended);
+
+        var both = await Assert.ThrowsAsync<ClusterException>(() => SuspendAsync(new() { Name = "root" }));
+        Assert.Equal((ErrorCause.PeersMayStayOpen, "LAST_ADMIN_KEY"), (both.Cause, both.Facts["also"]));
     }
 
     [Fact]

@@ -38,6 +38,7 @@ public sealed class ZipTests
 
         await using var archive = new ZipArchive(zip);
         Assert.Equal(["A_B/ 0", "A_B/a/ 0", "A_B/a/b.txt 600", "A_B/c%3Ad 600"], archive.Entries.Select(e => $"{e.FullName} {e.Length}"));
+        Assert.EndsWith(": 1. A character such as ? is written as %3F.\nA_B/c%3Ad", archive.Comment);
     }
 
     [Theory]
@@ -66,7 +67,7 @@ public sealed class ZipTests
         new Random(size).NextBytes(content);
         var encoder = new ZipEncoder(output);
         await encoder.AddFileAsync("f", 1_700_000_000, size, WriteInPiecesAsync, default);
-        await encoder.CompleteAsync(default);
+        await encoder.CompleteAsync("", default);
 
         var bytes = output.ToArray();
         var entry = Assert.Single(new ZipArchive(new MemoryStream(bytes)).Entries);
@@ -94,7 +95,7 @@ public sealed class ZipTests
         var encoder = new ZipEncoder(output);
         for (var i = 0; i < 70_000; i++)
             await encoder.AddDirectoryAsync($"{i}", null, default);
-        await encoder.CompleteAsync(default);
+        await encoder.CompleteAsync("", default);
 
         Assert.Equal("69999/", new ZipArchive(output).Entries[69_999].FullName);
     }
@@ -107,7 +108,7 @@ public sealed class ZipTests
         var encoder = new ZipEncoder(output);
         await encoder.AddFileAsync("large", null, Size, WriteZerosAsync, default);
         await encoder.AddFileAsync("small", null, 2, async stream => await stream.WriteAsync("hi"u8.ToArray()), default);
-        await encoder.CompleteAsync(default);
+        await encoder.CompleteAsync("", default);
 
         var entries = new ZipArchive(output).Entries;
         Assert.Equal((Size, "hi"), (entries[0].Length, await new StreamReader(entries[1].Open()).ReadToEndAsync()));

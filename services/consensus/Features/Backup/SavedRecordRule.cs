@@ -52,6 +52,10 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
             return ("other", $"the revocation of the key {revocation.FirstId}", DecideRevocation(revocation, record));
         if (AccessRecordCodec.ReadRemoval(record) is { } removal)
             return ("other", $"the removal of the user {removal.User}", DecideRemoval(removal, record));
+
+        // This record only causes an event, and a restore is no handover.
+        if (AccessRecordCodec.ReadHandover(record) is not null)
+            return ("other", "the last handover", RestoreResults.NotSelected);
         if (SiteRecordCodec.ReadSite(record) is { } site)
             return ("site", site.Name, DecideSite(site, record));
         if (SiteRecordCodec.ReadDenial(record) is { } denial)

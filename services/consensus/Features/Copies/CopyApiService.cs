@@ -40,6 +40,9 @@ internal sealed class CopyApiService(
             HashedBytes = count.HashedBytes,
             Peers = { copies.ToApi(count).Peers },
             Obstacles = { copies.ListObstacles(count) },
+            Refusal = count.Refusal is { } refusal
+                ? new() { Message = refusal.Message, Reason = refusal.Cause.ToName(), Metadata = { refusal.Facts.ToDictionary() } }
+                : null,
         };
     }
 
@@ -49,6 +52,9 @@ internal sealed class CopyApiService(
         query.Health = Enum.IsDefined(request.Health)
             ? (V1.PinHealth)request.Health
             : throw ApiStatus.InvalidArgument("health", "expected a value of PinHealth");
+        if (request.SingleCopy && (query.Health != V1.PinHealth.Unspecified || query.Stopping.Count > 0))
+            throw ApiStatus.InvalidArgument("single_copy", "it cannot be combined with health or stopping_peers");
+        query.SingleCopy = request.SingleCopy;
         if (request.ByRisk)
             return await ListByRiskAsync(request, query, context.CancellationToken);
         if (request.PageToken.Length > 0)

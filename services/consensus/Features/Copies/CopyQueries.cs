@@ -40,6 +40,7 @@ public sealed class CopyQueries(
         count.Pins.LastCopy = summary.DownToOneCopy;
         count.Pins.LastCopyAtMinimum = summary.DownToOneCopyAtMinimum;
         count.Pins.LackingSecondCopy = summary.LackingSecondCopy;
+        count.Pins.SingleCopy = summary.WithSingleCopy;
         if (summary.Peers.Count(peer => metrics.IsVolunteer(peer.Peer)) is > 0 and var volunteers)
             count.Volunteers = new(summary.Coverage) { Peers = volunteers };
         return count;
@@ -87,6 +88,8 @@ public sealed class CopyQueries(
             query = query with { After = request.After.ToCid(), Refresh = false };
         if (request.Health is not PinHealth.Unspecified and var health)
             query = query with { Filter = count => count.Health == health };
+        if (request.SingleCopy)
+            query = query with { Filter = static count => count.IsSingle };
         if (request.Stopping.Count == 0)
             await census.TakeAsync(query with { VisitsRoots = true }, AddAsync, cancellationToken);
         else
@@ -182,28 +185,35 @@ public sealed class CopyQueries(
         // The peers are asked before the census, because that makes them merge the records of all senders that do respond.
         var unreported = await Task.WhenAll(query.Leaving.Select(peer => uploads.FindAsync(peer, cancellationToken)));
         var summary = await CreateStopCheck(erasesAfter).CountAsync(query, cancellationToken);
-        if (summary.LastCopies == summary.Verifying)
-        {
-            var away = consensus.State.Jobs.GetPeers(ClusterJobType.Maintenance, timeProvider.GetUtcNow()).Union(query.Leaving);
-            if (await majority.FindObstacleAsync(summary, [.. away], cancellationToken) is { } obstacle)
-                throw new ClusterException(ClusterErrorKind.FailedPrecondition, obstacle);
-        }
+        var obstacle = await majority.FindObstacleAsync(summary, [.. query.Leaving], cancellationToken);
+        var doubts = query.Leaving.Zip(unreported, FindDoubt);
+        var refusal = ClusterException.Join([obstacle, .. doubts, summary.LosesPinset ? RefuseForPinset() : null]);
 
-        var doubt = query.Leaving.Zip(unreported, FindDoubt).FirstOrDefault(static reason => reason is not null);
-        return summary.LastCopies > 0 || doubt is null ? summary : throw new ClusterException(ClusterErrorKind.FailedPrecondition, doubt);
+        // A doubt may pass while the copies are verified, but a majority does not come by waiting.
+        var isOnlyReason = summary.LastCopies == 0 || (obstacle is not null && summary.LastCopies == summary.Verifying);
+        return refusal is not null && isOnlyReason ? throw refusal : summary with { Refusal = refusal };
 
-        string? FindDoubt(PeerId peer, V1.BeginCheckResponse.Types.Upload[]? awaited) =>
+        ClusterException? FindDoubt(PeerId peer, V1.BeginCheckResponse.Types.Upload[]? awaited) =>
             (awaited, summary.Peers.FirstOrDefault(each => each.Peer == peer)) switch
             {
-                ([var upload, ..], _) => $"{peer} may have the only copy of an upload that {upload.Sender.ToOptionalPeerId()} has not "
-                    + "reported; repeat the command when that peer is running, or drain it if it is gone",
-                (null, { Presence: PeerPresence.Present }) => $"{peer} has not listed its latest uploads in time; repeat the command",
-                (_, { Presence: PeerPresence.Lagging } lagging) when !consensus.HasExplicitPeerset && consensus.IsTrusted(peer) =>
-                    $"{peer} may have pins that this peer has not heard of ({lagging.Error}); repeat the command when it has caught up",
-                _ when summary.LosesPinset => "no other trusted peer that stays has confirmed the pinset; start one, or use "
-                    + "\"peers maintenance\" for a reboot",
+                ([var upload, ..], _) => Refuse(
+                    $"{peer} may have the only copy of an upload that {upload.Sender.ToOptionalPeerId()} has not reported; "
+                    + "repeat the command when that peer is running, or drain it if it is gone")
+                    .WithCause(ErrorCause.UploadUnreported, ("sender", upload.Sender.ToOptionalPeerId())),
+                (null, { Presence: PeerPresence.Present }) => Refuse(
+                    $"{peer} has not listed its latest uploads in time; repeat the command")
+                    .WithCause(ErrorCause.PeerLags, ("lagging", peer)),
+                (_, { Presence: PeerPresence.Lagging } lagging) when !consensus.HasExplicitPeerset && consensus.IsTrusted(peer) => Refuse(
+                    $"{peer} may have pins that this peer has not heard of ({lagging.Error}); repeat the command when it has caught up")
+                    .WithCause(ErrorCause.PeerLags, ("lagging", peer)),
                 _ => null,
             };
+
+        static ClusterException RefuseForPinset() =>
+            Refuse("no other trusted peer that stays has confirmed the pinset; start one, or use \"peers maintenance\" for a reboot")
+                .WithCause(ErrorCause.PinsetUnconfirmed);
+
+        static ClusterException Refuse(string text) => new(ClusterErrorKind.FailedPrecondition, text);
     }
 
     private async Task<PeerId[]> GetPeersAsync(CancellationToken cancellationToken)

@@ -38,6 +38,8 @@ internal static class AuditEvents
             return new() { Type = change.After is null ? AuditTypes.KeyRevoked : AuditTypes.KeyCreated, User = key.User, KeyId = key.Id };
         if (AccessRecordCodec.ReadSuspension(record) is { } suspension)
             return new() { Type = change.After is null ? AuditTypes.SuspensionEnded : AuditTypes.UserSuspended, User = suspension.User };
+        if (change.After is not null && AccessRecordCodec.ReadHandover(record) is { } handover)
+            return new() { Type = AuditTypes.HandedOver, User = handover.Receiver, Giver = handover.Giver };
         if (AccessRecordCodec.IsClosing(record))
             return new() { Type = change.After is null ? AuditTypes.ApisOpened : AuditTypes.ApisClosed };
         if (SiteRecordCodec.ReadSite(record) is { } site)

@@ -16,7 +16,7 @@ internal static class EventLister
 
     /// <summary>Returns whether an event is one of those that come by the thousand.</summary>
     public static bool IsAboutPin(this Event message) =>
-        message.Cid.Length > 0 && message.Type != EventTypes.JobEnded && !AuditTypes.All.Contains(message.Type);
+        message.Cid.Length > 0 && message.Job.Length == 0 && !AuditTypes.All.Contains(message.Type);
 
     /// <summary>Makes a page from all entries of the journal.</summary>
     public static ListEventsResponse List(
@@ -34,7 +34,7 @@ internal static class EventLister
     }
 
     private static IEnumerable<string> ListNames(Event message) => message.SourcePeers.Concat(message.TargetPeers)
-        .Select(static peer => peer.Name).Concat([message.Name, message.Site, message.PeerName, message.User]);
+        .Select(static peer => peer.Name).Concat([message.Name, message.Site, message.PeerName, message.User, message.Giver]);
 
     private static ListEventsResponse List(
         PinStore state,
@@ -51,13 +51,15 @@ internal static class EventLister
         var size = request.PageSize == 0 ? DefaultPageSize : Math.Min(request.PageSize, MaxPageSize);
         var response = new ListEventsResponse { Cursor = start.ToString() };
         var groups = new Dictionary<(string Type, string Change, string Author, string KeyId, long Minute), (int Count, Event Last)>();
-        var (bytes, matchesName) = (0, NameFilter.Create(request.Name));
+        var bytes = 0;
+        var matchesName = NameFilter.Create(request.Name);
+        var matchesCid = NameFilter.CreateForCids(request.Name);
         foreach (var entry in listBackFrom(start))
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (filter.Apply(entry, state) is not { } message || (request.Author.Length > 0 && message.Author != request.Author))
                 continue;
-            if (request.Name.Length > 0 && !ListNames(message).Any(matchesName))
+            if (request.Name.Length > 0 && !ListNames(message).Any(matchesName) && !matchesCid(message.Cid))
                 continue;
             var key = (message.Type, message.Change, message.Author, message.AuthorKeyId, message.EventTime.Seconds / 60);
             var group = groups.GetValueOrDefault(key);

@@ -1,4 +1,5 @@
 using Cluster.Consensus.Copies;
+using Cluster.Consensus.Figures;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Peerset;
 using Cluster.Hosting;
@@ -17,7 +18,12 @@ internal static class EventsRegistration
         services.AddWorker<OwnerEventIndex>();
         services.AddSingleton<EventFeed>();
         services.AddSingleton<WatchRunner>();
+        services.AddSingleton<IFailedPinSource, FailedPinSource>();
         services.AddWorker<CopyObserver>();
+        services.AddSingleton<Membership>();
+        services.AddWorker<MemberObserver>();
+        services.AddWorker<RestartObserver>();
+        services.AddSingleton<IRebalanceTracker, RebalanceTracker>();
         services.AddSingleton(static provider =>
         {
             var scrub = provider.GetRequiredService<ClusterScrubApiService>().ScrubAsync;

@@ -55,6 +55,10 @@ public sealed class ClusterFigures(
         return figures;
     }
 
+    /// <inheritdoc cref="PeerFiguresReader.DescribeAsync"/>
+    public Task<(V1.NamedPeer Peer, Contracts.Api.V1.PeerObstacle Obstacle)[]> DescribePeersAsync(CancellationToken cancellationToken) =>
+        reader.DescribeAsync(cancellationToken);
+
     public V1.PreviewAllocationResponse PreviewAllocation(PinScope scope, V1.PinOptions requested)
     {
         var pin = Pin.WithOptions(default, requested.ToModel());

@@ -52,6 +52,10 @@ public sealed class PeerFiguresReader(
         return all;
     }
 
+    /// <summary>Returns the same peers with the reason why each takes no copies, without asking them.</summary>
+    public async Task<(V1.NamedPeer Peer, Contracts.Api.V1.PeerObstacle Obstacle)[]> DescribeAsync(CancellationToken cancellationToken) =>
+        [.. (await GetPeersAsync(cancellationToken)).Order().Select(peer => (GetName(peer), describer.Describe(peer).Obstacle))];
+
     /// <inheritdoc/>
     public async Task<Census.Detour[]> ReadDetoursAsync(CancellationToken cancellationToken) =>
     [

@@ -40,7 +40,7 @@ internal sealed class HandoverAdministration(
             }
 
             await changer.ChangeAsync(scope, terms with { KeepsBoth = silent.Length > 0 }, cancellationToken);
-            users.LogChange(caller, $"handed the pins, folders and sites of {terms.Giver} over to {terms.Receiver}");
+            await users.RecordHandoverAsync(caller, terms.Giver, terms.Receiver, cancellationToken);
             usage = state.Owners.GetUsage(terms.Receiver);
             if (state.Owners.GetUsage(terms.Giver).Pins is > 0 and var left)
                 response.Warnings.Add(HandoverTexts.DescribeRest(terms, left));

@@ -110,15 +110,18 @@ public sealed class DepartureGuard(
 
     private async Task ThrowIfNeededForMajorityAsync(PeerId peer, CensusSummary? census, CancellationToken cancellationToken)
     {
-        if (await majority.FindObstacleAsync(peer, census, cancellationToken) is { } reason)
-            throw new ClusterException(ClusterErrorKind.FailedPrecondition, $"{peer} stays a member: {reason}");
+        if (await majority.FindObstacleAsync(peer, census, cancellationToken) is { } obstacle)
+        {
+            var text = $"{peer} stays a member: {obstacle.Message}";
+            throw new ClusterException(obstacle.Kind, obstacle.Cause, text) { Facts = obstacle.Facts };
+        }
     }
 
     private async Task<bool> LeavesMajorityAsync(CensusSummary? census, CancellationToken cancellationToken)
     {
-        if (await majority.FindObstacleAsync(localPeer, census, cancellationToken) is not { } reason)
+        if (await majority.FindObstacleAsync(localPeer, census, cancellationToken) is not { } obstacle)
             return true;
-        PlacementLog.MajorityStays(logger, reason);
+        PlacementLog.MajorityStays(logger, obstacle.Message);
         return false;
     }
 

@@ -1,6 +1,7 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Clients;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Hosting.Workers;
 using Libp2p;
 
@@ -19,7 +20,7 @@ public sealed class RemainingMajority(
     /// <param name="leaving">The peer.</param>
     /// <param name="census">A census that has just been taken; null takes one. Pings are no proof, because they outlive a peer.</param>
     /// <param name="cancellationToken">Ends the check.</param>
-    public async Task<string?> FindObstacleAsync(PeerId leaving, CensusSummary? census, CancellationToken cancellationToken)
+    public async Task<ClusterException?> FindObstacleAsync(PeerId leaving, CensusSummary? census, CancellationToken cancellationToken)
     {
         if (!consensus.HasExplicitPeerset)
             return null;
@@ -33,11 +34,13 @@ public sealed class RemainingMajority(
         var unheard = remaining.Members.Except(running).Order().ToArray();
         var responses = await Task.WhenAll(unheard.Select(peer => RespondsAsync(peer, cancellationToken)));
         var down = unheard.Where((_, index) => !responses[index]).ToArray();
-        return remaining.IsReachedBy(remaining.Members.Except(down))
-            ? null
-            : $"the cluster would refuse all changes, because Raft needs {remaining.Size} of the {remaining.Members.Count} remaining "
-                + $"members and {remaining.Members.Count - down.Length} of them run; first start the others, or remove them with "
-                + $"\"peers rm\": {string.Join(", ", down)}";
+        if (remaining.IsReachedBy(remaining.Members.Except(down)))
+            return null;
+        var left = remaining.Members.Count - down.Length;
+        var text = $"the cluster would refuse all changes, because Raft needs {remaining.Size} of the {remaining.Members.Count} remaining "
+            + $"members and {left} of them run; first start the others, or remove them with \"peers rm\": {string.Join(", ", down)}";
+        return new ClusterException(ClusterErrorKind.FailedPrecondition, text)
+            .WithCause(ErrorCause.MajorityAtRisk, [.. MajorityRule.ListFacts(remaining, left, down), ("removal", "true")]);
     }
 
     private async Task<bool> RespondsAsync(PeerId peer, CancellationToken cancellationToken)

@@ -23,34 +23,38 @@ internal sealed class PinQuery
     private readonly string _text;
     private readonly string? _nameStart;
     private readonly string[] _textEntry;
+    private readonly Func<ReadOnlySpan<byte>, ReadOnlySpan<byte>, bool> _matchesEntry;
     private readonly KeyValuePair<string, string>[] _metadata;
     private readonly byte[][] _requiredBytes;
-    private readonly byte[][] _textEntryBytes;
     private readonly long _start;
     private readonly long _end;
-    private char[] _name = [];
+    private char[] _decoded = [];
 
     public PinQuery(V1.SearchPinsRequest request)
     {
-        (_request, _peer, _metadata) = (request, request.Peer.ToOptionalPeerId(), [.. request.Metadata]);
-        (_start, _end) = (request.StartTime?.Seconds ?? long.MinValue, request.EndTime?.Seconds ?? long.MaxValue);
-        _text = SimilarNames.Compose(request.Query.Trim());
+        _request = request;
+        _peer = request.Peer.ToOptionalPeerId();
+        _metadata = [.. request.Metadata];
+        _start = request.StartTime?.Seconds ?? long.MinValue;
+        _end = request.EndTime?.Seconds ?? long.MaxValue;
+        var typed = request.Query.Trim();
         Cid = request.Cid.ToOptionalCid();
-        if (!Cid.IsDefined && Cid.TryParse(RemoveLink(_text), out var cid, out _))
-            (Cid, _text) = (cid, "");
-        CidStart = PartialCid.Parse(_text);
+        if (!Cid.IsDefined && NameFilter.ParseCid(typed) is { IsDefined: true } cid)
+        {
+            Cid = cid;
+            typed = "";
+        }
+
+        CidStart = PartialCid.Parse(typed);
+        _text = SimilarNames.GetSearchKey(typed);
         _textEntry = _text.Split('=', 2, StringSplitOptions.TrimEntries);
         _nameStart = _text.EndsWith('*') ? _text[..^1] : null;
-
-        // Only the ASCII parts of a text have the same bytes in its decomposed form.
-        char[] separators = ['=', .. _text.Where(static letter => !char.IsAscii(letter))];
-        var parts = _textEntry.SelectMany(part => part.Split(separators, StringSplitOptions.RemoveEmptyEntries));
-        _textEntryBytes = [.. parts.Select(Encoding.UTF8.GetBytes)];
+        _matchesEntry = (key, value) => IsEntryPart(Decode(key), 0) && IsEntryPart(Decode(value), 1);
         string[] required = [.. request.Metadata.Values, .. request.Metadata.Keys, request.Author];
         _requiredBytes = [.. required.Where(text => text.Length > 0).Select(Encoding.UTF8.GetBytes)];
         Names = request.Name.Length > 0 ? PinIndex.GetNameRange(request.Name, isPrefix: false)
             : request.NamePrefix.Length > 0 ? PinIndex.GetNameRange(request.NamePrefix, isPrefix: true)
-            : _nameStart is { Length: > 0 } && _textEntry.Length == 1 ? PinIndex.GetNameRange(_nameStart, isPrefix: true)
+            : _nameStart is { Length: > 0 } && _textEntry.Length == 1 ? PinIndex.GetNameRange(typed[..^1], isPrefix: true)
             : null;
         _order = request.Order == 0 ? ChooseOrder() : (PinOrder)request.Order;
         (Index, var range) = _order switch
@@ -112,8 +116,8 @@ internal sealed class PinQuery
         var pin = new PinRecordView(record);
         return (!_peer.IsDefined || States.Length > 0 || pin.ShouldBePinnedBy(_peer))
             && (_request.Types_.Count == 0 || _request.Types_.Contains(pin.Type.ToMessage()))
-            && (_text.Length == 0 || ContainsText(pin.Name) || CidStart?.MayMatch(pin.Cid) == true
-                || (_textEntry.Length == 2 && ContainsAll(record, _textEntryBytes)));
+            && (_text.Length == 0 || MatchesText(Decode(pin.Name)) || CidStart?.MayMatch(pin.Cid) == true
+                || (_textEntry.Length == 2 && pin.HasEntry(_matchesEntry)));
     }
 
     public bool Matches(Pin pin)
@@ -127,7 +131,7 @@ internal sealed class PinQuery
 
         return (_request.Name.Length == 0 || name == _request.Name)
             && name.StartsWith(_request.NamePrefix, StringComparison.Ordinal)
-            && (MatchesText(name) || (_textEntry is [var k, var v] && HasSimilarEntry(pin, k, v)) || CidStart?.Matches(pin.Cid) == true)
+            && (MatchesText(name) || HasTypedEntry(pin) || CidStart?.Matches(pin.Cid) == true)
             && (_request.Author.Length == 0 || pin.Author == _request.Author)
             && (_request.Types_.Count == 0 || _request.Types_.Contains(pin.Type.ToMessage()))
             && (!_peer.IsDefined || States.Length > 0 || (pin.Type != PinType.Meta && !pin.IsRemoteFor(_peer)))
@@ -140,15 +144,12 @@ internal sealed class PinQuery
     public bool Matches(PeerCopy copy) => (!_peer.IsDefined || copy.Peer == _peer)
         && (copy is { State: CopyState.Waiting, Fetch: not null } ? _request.Fetching : _request.States.Contains(copy.State));
 
-    // People paste links into a search field.
-    private static string RemoveLink(string text) =>
-        text.TrimEnd('/').Split('/') is [.., "ipfs", _] or ["ipfs:", "", _] ? text.TrimEnd('/').Split('/')[^1] : text;
-
     private static bool HasEntry(Pin pin, string key, string value) =>
         pin.Options.Metadata is { } metadata && metadata.TryGetValue(key, out var found) && (value.Length == 0 || found == value);
 
-    private static bool HasSimilarEntry(Pin pin, string key, string value) => pin.Options.Metadata?.Any(entry =>
-        SimilarNames.Compose(entry.Key.Trim()) == key && (value.Length == 0 || SimilarNames.Compose(entry.Value.Trim()) == value)) == true;
+    /// <summary>Returns a text that equals its search key when case is ignored. Most names are ASCII, and need no copy.</summary>
+    private static ReadOnlySpan<char> Simplify(ReadOnlySpan<char> text) =>
+        Ascii.IsValid(text) ? text : SimilarNames.GetSearchKey(text.ToString());
 
     private static bool ContainsAll(ReadOnlySpan<byte> record, byte[][] parts)
     {
@@ -161,22 +162,24 @@ internal sealed class PinQuery
         return true;
     }
 
-    private bool ContainsText(ReadOnlySpan<byte> name)
+    /// <summary>Returns the characters of UTF-8, which stay valid until the next call.</summary>
+    private ReadOnlySpan<char> Decode(ReadOnlySpan<byte> text)
     {
-        if (_name.Length < name.Length)
-            _name = new char[name.Length];
-        return MatchesText(_name.AsSpan(0, Encoding.UTF8.GetChars(name, _name)));
+        if (_decoded.Length < text.Length)
+            _decoded = new char[text.Length];
+        return _decoded.AsSpan(0, Encoding.UTF8.GetChars(text, _decoded));
     }
 
-    private bool MatchesText(ReadOnlySpan<char> name)
-    {
-        // No accent comes before this character, so most names need no copy.
-        if (_text.Length > 0 && name.ContainsAnyExceptInRange('\0', '\u02ff'))
-            name = SimilarNames.Compose(name.ToString());
-        return _nameStart is null
-            ? name.Contains(_text, StringComparison.OrdinalIgnoreCase)
-            : name.StartsWith(_nameStart, StringComparison.OrdinalIgnoreCase);
-    }
+    private bool HasTypedEntry(Pin pin) =>
+        _textEntry.Length == 2 && pin.Options.Metadata?.Any(entry => IsEntryPart(entry.Key, 0) && IsEntryPart(entry.Value, 1)) == true;
+
+    /// <summary>Compares a key (0) or a value (1) with that of the text. A text without a value stands for any.</summary>
+    private bool IsEntryPart(ReadOnlySpan<char> part, int index) =>
+        (index == 1 && _textEntry[1].Length == 0) || Simplify(part.Trim()).Equals(_textEntry[index], StringComparison.OrdinalIgnoreCase);
+
+    private bool MatchesText(ReadOnlySpan<char> name) => _text.Length == 0 || (_nameStart is null
+        ? Simplify(name).Contains(_text, StringComparison.OrdinalIgnoreCase)
+        : Simplify(name).StartsWith(_nameStart, StringComparison.OrdinalIgnoreCase));
 
     // Rows are stored by CID, so a scan in any other order costs a lookup for each pin.
     private PinOrder ChooseOrder() => Names is not null ? PinOrder.Name

@@ -42,11 +42,7 @@ public sealed class PinPurger(
         var peers = (await consensus.PeersAsync(cancellationToken)).Append(calls.LocalPeer)
             .Union((await known.GetQuorumAsync(cancellationToken)).Members)
             .Union(parts.SelectMany(part => part.Pin.Allocations ?? []).Where(consensus.IsMember));
-        var items = await Task.WhenAll(peers.Select(async peer => new V1.PurgeResponse.Types.Item
-        {
-            Peer = peer.ToByteString(),
-            Result = await PurgeOnAsync(peer, cids, cancellationToken),
-        }));
+        var items = await Task.WhenAll(peers.Select(peer => PurgeOnAsync(peer, cids, cancellationToken)));
 
         // A repetition needs the records to find the parts and the absent peers.
         if (items.All(item => item.Result.Error.Length == 0))
@@ -68,9 +64,10 @@ public sealed class PinPurger(
         return response;
     }
 
-    private async Task<V1.EndGraceResponse> PurgeOnAsync(PeerId peer, Cid[] cids, CancellationToken cancellationToken)
+    private async Task<V1.PurgeResponse.Types.Item> PurgeOnAsync(PeerId peer, Cid[] cids, CancellationToken cancellationToken)
     {
         var total = new V1.EndGraceResponse();
+        var item = new V1.PurgeResponse.Types.Item { Peer = peer.ToByteString(), Result = total };
         foreach (var chunk in cids.Chunk(CopyLimits.MaxCids).TakeWhile(_ => total.Error.Length == 0))
         {
             var request = new V1.EndGraceRequest { Cids = { chunk.Select(cid => cid.ToByteString()) } };
@@ -78,12 +75,18 @@ public sealed class PinPurger(
 
             // A version without the protocol keeps nothing after an unpin, so it has nothing to purge.
             if (result.Succeeded)
-                (total.Ended, total.Error) = (total.Ended + result.Value.Ended, result.Value.Error);
+            {
+                total.Ended += result.Value.Ended;
+                total.Error = result.Value.Error;
+            }
             else if (result.Error.Kind != PeerFailure.Unsupported)
+            {
                 total.Error = result.Error.Message;
+                item.Unreachable = result.Error.Kind is PeerFailure.Unreachable or PeerFailure.TimedOut;
+            }
         }
 
-        return total;
+        return item;
     }
 
     /// <summary>Waits for an unpin that its purge has overtaken. Returns false if it does not arrive.</summary>

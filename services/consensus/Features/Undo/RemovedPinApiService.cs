@@ -34,9 +34,10 @@ internal sealed class RemovedPinApiService(UndoRequests undo, LocalPinReads read
         var query = request.Query.Trim();
         var scope = context.GetScope().ForOwner(request.Owner);
         var matchesName = NameFilter.Create(query);
+        var matchesCid = NameFilter.CreateForCids(query);
         var mayLag = await reads.SynchronizeAsync(context.CancellationToken) == Freshness.MayLag;
         var pins = undo.List(scope, selection, context.CancellationToken).Select(item => ToMessage(item, scope))
-            .Where(removed => matchesName(removed.Pin.Name) || removed.Pin.Cid.StartsWith(query, StringComparison.Ordinal));
+            .Where(removed => matchesName(removed.Pin.Name) || matchesCid(removed.Pin.Cid));
         var response = new ListRemovedPinsResponse { EndTime = request.EndTime ?? timeProvider.GetUtcNow().ToTimestamp() };
         var filler = new PageFiller<RemovedPin>(response.RemovedPins, request.PageSize, FormatToken);
         if (!pins.All(filler.TryAdd))
@@ -101,8 +102,13 @@ internal sealed class RemovedPinApiService(UndoRequests undo, LocalPinReads read
     {
         var purge = new V1.PurgeRequest { Cid = ApiFields.ParseCid(request.Cid, "cid") };
         var response = await undo.PurgeAsync(purge, context.CancellationToken);
-        var peers = response.Items.Select(item =>
-            new PeerPurge { Peer = ApiFields.FormatPeer(item.Peer), Purged = item.Result.Ended > 0, Error = item.Result.Error });
+        var peers = response.Items.Select(static item => new PeerPurge
+        {
+            Peer = ApiFields.FormatPeer(item.Peer),
+            Purged = item.Result.Ended > 0,
+            Error = item.Result.Error,
+            ErrorCause = item.Unreachable ? ErrorCause.PeerUnreachable.ToName() : string.Empty,
+        });
         return new() { Peers = { peers } };
     }
 

@@ -38,11 +38,14 @@ public sealed class Suspender(UserAdministration users, KeyUses uses, IPeerCalls
             var needsPassword = !UserAdministration.HasPassword(caller)
                 && results.All(static each => each.Result.Error is { Kind: not PeerFailure.Unsupported });
             var named = string.Join(',', silent.Take(UserAdministration.MaxNamedPeers));
-            throw Refuse(
+            var refusal = Refuse(
                 $"some peers may let {name} in, because they do not answer or are too old to check keys. "
                 + (needsPassword ? "While no other trusted peer is running, you must sign in with a password to go on. " : "")
                 + "If they are upgraded and only switched off, or if passwords protect their APIs, use --force",
-                silent).WithCause(ErrorCause.PeersMayStayOpen, ("peers", named), ("count", silent.Count));
+                silent);
+            (string, object)[] facts = [("peers", named), ("count", silent.Count)];
+            refusal = refusal.WithCause(ErrorCause.PeersMayStayOpen, needsPassword ? [.. facts, ("password", "true")] : facts);
+            throw ClusterException.Join(refusal, users.FindSuspensionObstacle(caller, name))!;
         }
 
         return silent;

@@ -98,9 +98,8 @@ public sealed class UserAdministration(
         async () =>
         {
             var user = GetUser(name);
-            if (!Access.IsClosed)
-                throw Rejected("the APIs are open to everybody, so a suspension would stop nobody: create an administrator's key first");
-            ThrowIfLockedOut(caller, key => key.User == user.Name);
+            if (FindSuspensionObstacle(caller, user.Name) is { } obstacle)
+                throw obstacle;
             if (user.Suspended is null && !validateOnly)
             {
                 user = user with { Suspended = Now };
@@ -204,6 +203,18 @@ public sealed class UserAdministration(
     public void Dispose() => _lock.Dispose();
 
     internal static bool HasPassword(Caller? caller) => caller is { Role: Contracts.V1.Role.Unspecified };
+
+    /// <summary>Logs a completed handover, and has every peer record its audit event.</summary>
+    internal Task RecordHandoverAsync(Caller? caller, string giver, string receiver, CancellationToken cancellationToken) => WriteAsync(
+        caller,
+        $"handed the pins, folders and sites of {giver} over to {receiver}",
+        [StateOperation.Put(new LastHandover(giver, receiver, Now).ToPin())],
+        cancellationToken);
+
+    /// <summary>Returns the refusal of a suspension that no force overrides; null if there is none.</summary>
+    internal ClusterException? FindSuspensionObstacle(Caller? caller, string name) => Access.IsClosed
+        ? FindLockout(caller, key => key.User == name)
+        : Rejected("the APIs are open to everybody, so a suspension would stop nobody: create an administrator's key first");
 
     private static ClusterException Rejected(string text) => new(ClusterErrorKind.FailedPrecondition, text);
 
@@ -446,11 +457,18 @@ public sealed class UserAdministration(
 
     private void ThrowIfLockedOut(Caller? caller, Func<ApiKey, bool> isLost)
     {
+        if (FindLockout(caller, isLost) is { } lockout)
+            throw lockout;
+    }
+
+    private ClusterException? FindLockout(Caller? caller, Func<ApiKey, bool> isLost)
+    {
         var users = Access.Users;
         var lasting = Keys.Where(key => users.TryGetValue(key.User, out var user) && IsLastingAdminKey(key, user)).ToArray();
-        if (lasting.Length > 0 && lasting.All(isLost) && !HasPassword(caller))
-            throw Rejected("no administrator would have a key that does not expire: create another one first")
-                .WithCause(ErrorCause.LastAdminKey);
+        return lasting.Length > 0 && lasting.All(isLost) && !HasPassword(caller)
+            ? Rejected("no administrator would have a key that does not expire: create another one first")
+                .WithCause(ErrorCause.LastAdminKey)
+            : null;
     }
 
     private async Task WriteAsync(Caller? caller, string change, StateOperation[] operations, CancellationToken cancellationToken)
@@ -459,6 +477,6 @@ public sealed class UserAdministration(
         LogChange(caller, change);
     }
 
-    internal void LogChange(Caller? caller, string change) =>
+    private void LogChange(Caller? caller, string change) =>
         UsersLog.AccessChanged(logger, caller?.User ?? "a client without credentials", change);
 }

@@ -56,12 +56,12 @@ internal sealed class ZipEncoder(Stream output)
     }
 
     /// <summary>Writes the index. An archive that has failed must not get one, because it would look complete.</summary>
-    public async Task CompleteAsync(CancellationToken cancellationToken)
+    public async Task CompleteAsync(string comment, CancellationToken cancellationToken)
     {
         var start = _position;
         foreach (var entry in _entries)
             await WriteAsync(record => WriteIndexEntry(record, entry), cancellationToken);
-        await WriteAsync(record => WriteEnd(record, _entries.Count, start, _position), cancellationToken);
+        await WriteAsync(record => WriteEnd(record, _entries.Count, start, _position, Encoding.UTF8.GetBytes(comment)), cancellationToken);
     }
 
     private static uint ToDosTime(long? unixSeconds)
@@ -136,7 +136,7 @@ internal sealed class ZipEncoder(Stream output)
             record.Write(value);
     }
 
-    private static void WriteEnd(BinaryWriter record, long count, long indexStart, long indexEnd)
+    private static void WriteEnd(BinaryWriter record, long count, long indexStart, long indexEnd, byte[] comment)
     {
         if (count >= ushort.MaxValue || indexEnd >= uint.MaxValue)
         {
@@ -161,7 +161,8 @@ internal sealed class ZipEncoder(Stream output)
         record.Write((ushort)Math.Min(count, ushort.MaxValue));
         record.Write((uint)Math.Min(indexEnd - indexStart, uint.MaxValue));
         record.Write((uint)Math.Min(indexStart, uint.MaxValue));
-        record.Write((ushort)0);
+        record.Write((ushort)comment.Length);
+        record.Write(comment);
     }
 
     private Task AddEmptyAsync(Entry entry, CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using Cluster.Web;
 
@@ -12,7 +13,12 @@ internal sealed partial class ZipNames
     // A place in a dictionary that has just grown, and the header of a string.
     private const int BytesPerName = 80;
 
+    // The comment of an archive has at most 64 KiB, and a character takes up to three bytes.
+    private const int MaxListedLength = 16_000;
+
+    private readonly StringBuilder _listed = new();
     private readonly Stack<Folder> _open = new([new Folder(Path: "", GivenPath: "")]);
+    private long _changed;
 
     /// <summary>The memory of the names that are kept. Those of a folder are forgotten when the walk leaves it.</summary>
     public long HeldBytes { get; private set; }
@@ -37,9 +43,22 @@ internal sealed partial class ZipNames
         while (!folder.Taken.TryAdd(given, 1))
             given = LocalNames.AddNumber(wanted, ++folder.Taken[wanted]);
         HeldBytes += GetBytes(given);
+        if (!path.AsSpan(nameStart).SequenceEqual(given))
+            NoteChange(folder.GivenPath + given);
         if (isDirectory)
             _open.Push(new(path + "/", folder.GivenPath + given + "/"));
         return folder.GivenPath + given;
+    }
+
+    /// <summary>Returns the comment of the archive, which lists the first entries whose names were changed; empty without any.</summary>
+    public string DescribeChanges() => _changed == 0 ? string.Empty : FormattableString.Invariant(
+        $"Names that were changed so that every system can create them: {_changed}. A character such as ? is written as %3F.{_listed}");
+
+    private void NoteChange(string givenPath)
+    {
+        _changed++;
+        if (_listed.Length + givenPath.Length < MaxListedLength)
+            _listed.Append('\n').Append(givenPath);
     }
 
     private static long GetBytes(string name) => BytesPerName + (sizeof(char) * name.Length);

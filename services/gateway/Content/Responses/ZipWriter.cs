@@ -99,7 +99,7 @@ internal static class ZipWriter
             }
         }
 
-        public Task CompleteAsync() => _encoder.CompleteAsync(cancellationToken);
+        public Task CompleteAsync() => _encoder.CompleteAsync(_names.DescribeChanges(), cancellationToken);
     }
 }
 

@@ -82,7 +82,8 @@ internal sealed partial class ScriptedScenario
         dead.StartPeer();
 
         IEnumerable<string> ListEvents() => EventLister.List(Peer.Consensus.State, new(), new(EventTypes.Select(["peer"])), default).Events
-            .Where(each => each.Peer == dead.Id.ToString()).Select(static each => $"{each.Type} {each.PinCount}");
+            .Where(each => each.Peer == dead.Id.ToString() && each.Type != EventTypes.PeerJoined)
+            .Select(static each => $"{each.Type} {each.PinCount}");
     }
 
     /// <summary>Each peer is away in turn, so that one of them is the coordinator when it returns.</summary>

@@ -48,6 +48,12 @@ public sealed record CensusSummary(IReadOnlyDictionary<PinHealth, long> Pins, lo
     /// <summary>The number of pins with <see cref="CopyCount.LacksSecondCopy"/>.</summary>
     public long LackingSecondCopy { get; init; }
 
+    /// <summary>The number of pins with <see cref="CopyCount.IsSingle"/>.</summary>
+    public long WithSingleCopy { get; init; }
+
+    /// <summary>After the check of a stop, the reasons against it besides the last copies; null if there are none.</summary>
+    public ClusterException? Refusal { get; init; }
+
     /// <summary>
     /// The peers that may have a copy and have not said which: known members, allocated and draining peers without a complete report.
     /// It is empty after a count that has ended with the holders (<see cref="CensusQuery.StartsWithHolders"/>).

@@ -12,6 +12,9 @@ namespace Cluster.Consensus.Census;
 /// <param name="HasFault">Whether a copy is failed, damaged or absent, which a healthy pin above its minimum may have.</param>
 public readonly record struct CopyCount(PinHealth Health, int Good, int Needed, int GoodElsewhere, bool IsOnLeaving, bool HasFault)
 {
+    /// <summary>Whether the pin has as many copies as it needs, and that is only one.</summary>
+    public bool IsSingle => Good == 1 && Health is PinHealth.Healthy or PinHealth.Misplaced;
+
     /// <summary>Whether a leaving peer has or may have the content, and no other copy can be relied on.</summary>
     public bool LosesLastCopy { get; init; }
 

@@ -36,6 +36,7 @@ public sealed class CopyCounter
     private long _downToOneCopy;
     private long _downToOneCopyAtMinimum;
     private long _lackingSecondCopy;
+    private long _withSingleCopy;
 
     /// <param name="reports">One for each member, allocated peer and leaving peer, after its first page.</param>
     public CopyCounter(IReadOnlyList<PeerReport> reports)
@@ -126,7 +127,9 @@ public sealed class CopyCounter
         _inTooFewRegions += _regions.CouldSpread(pin, rule?.Rule) ? 1 : 0;
         _breakingRule += breaksRule ? 1 : 0;
         _limitedByRule += health != PinHealth.Healthy && rule?.Possible.Count < needed ? 1 : 0;
-        return new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault)
+        var count = new CopyCount(health, good, needed, reliable, isOnLeaving, hasFault);
+        _withSingleCopy += count.IsSingle ? 1 : 0;
+        return count with
         {
             LosesLastCopy = losesLastCopy,
             MayBeRetained = mayBeRetained,
@@ -202,6 +205,7 @@ public sealed class CopyCounter
             DownToOneCopy = _downToOneCopy,
             DownToOneCopyAtMinimum = _downToOneCopyAtMinimum,
             LackingSecondCopy = _lackingSecondCopy,
+            WithSingleCopy = _withSingleCopy,
             Coverage = _coverage,
             Unsized = _unsized,
         };

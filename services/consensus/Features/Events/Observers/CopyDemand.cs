@@ -4,7 +4,7 @@ using Cluster.Pinset.Journal;
 
 namespace Cluster.Consensus.Events;
 
-/// <summary>The readers of events about copies. Counting costs requests to all peers, so only readers cause it. Thread-safe.</summary>
+/// <summary>The readers of events about copies. Counting costs requests to all peers, so mainly readers cause it. Thread-safe.</summary>
 internal sealed class CopyDemand(PinStore state, TimeProvider timeProvider)
 {
     /// <summary>Bridges reconnections, and the time between the pages of a reader that polls.</summary>

@@ -19,14 +19,18 @@ namespace Cluster.Consensus.Events;
 /// Records that pins reach, miss and lose their copies. New pins and those below their minimum are counted page by page; a census of all
 /// finds those that fall below it. Only pins below their minimum have a row. Not thread-safe.
 /// </summary>
+/// <remarks>All that runs only while there are readers. Without any, only the pins that peers report as failed are counted.</remarks>
 internal sealed class CopyObserver(
-    IConsensus consensus, MetricCache metrics, ICopyCensus census, TimeProvider timeProvider, ILogger logger, CopyDemand demand) : IWorker
+    IConsensus consensus, MetricCache metrics, ICopyCensus census, TimeProvider timeProvider, ILogger logger, CopyDemand demand,
+    IFailedPinSource failures) : IWorker
 {
     /// <summary>Ratio of a delay to the work before it, which leaves the processor to the users.</summary>
     private const int DelayFactor = 19;
 
     /// <summary>When more users wait for the same content, all of its owners get the event.</summary>
     private const int MaxWriters = 256;
+
+    private const int MaxTidiedRows = 4096;
 
     private static readonly Backoff Delays = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(5), Factor: 1.5);
     private static readonly TimeSpan ScanInterval = TimeSpan.FromMinutes(1);
@@ -36,10 +40,12 @@ internal sealed class CopyObserver(
     private static readonly TimeSpan ProgressTtl = TimeSpan.FromDays(1);
 
     private readonly PinStore _state = consensus.State;
+    private readonly FailureSchedule _schedule = new(timeProvider);
     private TimeSpan _scanAt = timeProvider.GetElapsedTime(0) + MoveStarter.StartDelay;
     private JournalPosition? _position;
     private ulong _countedSequence;
     private Cid _recountAfter;
+    private Cid _tidyAfter;
     private TimeSpan _backoff = Delays.First;
 
     public string Name => "copy-events";
@@ -48,9 +54,9 @@ internal sealed class CopyObserver(
     {
         demand.Signal.Reset();
         _position = demand.Start is { } start ? _position ?? ReadProgress() ?? start : null;
-        if (_position is not { } position)
-            return Pace.Idle;
         using var deadline = new Deadline(StepTimeout, timeProvider, cancellationToken);
+        if (_position is not { } position)
+            return await StepWithoutReadersAsync(deadline.Token);
         var began = timeProvider.GetTimestamp();
         _backoff = Delays.Next(_backoff);
         await CountNewAsync(position, deadline.Token);
@@ -61,9 +67,21 @@ internal sealed class CopyObserver(
         return _recountAfter.IsDefined ? Pace.After(pause) : Pace.IdleFor(pause + _backoff).NotBefore(pause);
     }
 
-    public Task WaitAsync(CancellationToken cancellationToken) => _position is { } position
-        ? _state.Journal.WaitAsync(position, cancellationToken)
-        : demand.Signal.WhenSet.WaitAsync(cancellationToken);
+    public async Task WaitAsync(CancellationToken cancellationToken)
+    {
+        if (_position is { } position)
+        {
+            await _state.Journal.WaitAsync(position, cancellationToken);
+            return;
+        }
+
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var demanded = demand.Signal.WhenSet.WaitAsync(ended.Token);
+        var changed = _schedule.Delay is null ? _state.WaitForChangeAsync(_schedule.Sequence, ended.Token) : demanded;
+        var first = await Task.WhenAny(demanded, changed);
+        ended.Cancel();
+        await first;
+    }
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
@@ -72,15 +90,64 @@ internal sealed class CopyObserver(
     private static bool IsPut(JournalEntry entry) => entry.Kind
         is JournalKind.Added or JournalKind.Updated or JournalKind.Recomputed or JournalKind.RequestAdded or JournalKind.RequestUpdated;
 
+    private async Task<Pace> StepWithoutReadersAsync(CancellationToken cancellationToken)
+    {
+        _schedule.OnSequence(_state.Totals.Sequence);
+        if (_schedule.Delay <= TimeSpan.Zero)
+        {
+            var (failed, isBusy) = await failures.ReadAsync(cancellationToken);
+            var began = timeProvider.GetTimestamp();
+            DeleteUnpinnedRows();
+            var unrecorded = failed.Where(cid => ReadRow(cid).Phase is CopyPhase.Replicated or CopyPhase.Waiting);
+            foreach (var page in unrecorded.Chunk(CopyLimits.MaxCids))
+                await CountFailedAsync(page, cancellationToken);
+            _schedule.OnLooked(isBusy, Min(timeProvider.GetElapsedTime(began) * DelayFactor, ScanInterval));
+        }
+
+        return _schedule.Delay is { } delay ? Pace.IdleFor(delay) : Pace.Idle;
+    }
+
+    /// <summary>Records only faults. A reader that comes later gets the event of the recovery, as it does for other pins.</summary>
+    private async Task CountFailedAsync(Cid[] cids, CancellationToken cancellationToken)
+    {
+        var pins = await census.CountAsync(cids, cancellationToken);
+        using var batch = new WriteBatch();
+        var events = new List<JournalEntry>();
+        foreach (var (cid, pin) in pins)
+        {
+            // The pin had its copies before if a repair has chosen the peer that fails.
+            var from = new CopyRow(pin.Pin.ReplacedPeers.Count > 0 ? CopyPhase.Replicated : CopyPhase.Waiting, []);
+            if (CopyPhaseRule.Advance(from.Phase, pin).Phase is CopyPhase.Failed or CopyPhase.Degraded)
+                Advance(pin, ReadRow(cid), from, batch, events);
+        }
+
+        if (batch.Count > 0)
+            Commit(batch, events);
+    }
+
+    private void DeleteUnpinnedRows()
+    {
+        var cids = _state.Database.ReadRows(ObserverKeys.ShortPins, MaxTidiedRows, _tidyAfter.Bytes)
+            .ConvertAll(static row => Cid.FromBytes(row.Key));
+        _tidyAfter = cids.Count == MaxTidiedRows ? cids[^1] : default;
+        using var batch = new WriteBatch();
+        foreach (var cid in cids.Where(cid => !_state.Contains(cid)))
+            batch.Delete(GetKey(cid));
+        if (batch.Count > 0)
+            _state.Database.Write(batch, Durability.Buffered);
+    }
+
     private async Task CountNewAsync(JournalPosition position, CancellationToken cancellationToken)
     {
-        var (sequence, end) = (_state.Totals.Sequence, _state.Journal.End);
+        var sequence = _state.Totals.Sequence;
+        var end = _state.Journal.End;
         var isKnown = _state.Journal.TryReadAfter(position, out var entries);
         if (!isKnown && entries.Count > 0)
             EventsLog.CopiesSkipped(logger);
         if (entries.Count == 0)
         {
-            (_position, _countedSequence) = (isKnown ? position : end, sequence);
+            _position = isKnown ? position : end;
+            _countedSequence = sequence;
             return;
         }
 
@@ -94,7 +161,10 @@ internal sealed class CopyObserver(
             var stored = ReadRow(cid);
             string[] writers = [.. stored.Writers.Union(puts[cid].Select(put => put.Owner))];
             var isForAll = stored.ConcernsAll || writers.Length > MaxWriters || puts[cid].Any(put => put.Kind == JournalKind.Added);
-            Advance(pin, stored, new CopyRow(CopyPhase.Waiting, isForAll ? [] : writers), batch, events);
+
+            // A fault that came after these writes was recorded while there were no readers.
+            var isRecorded = puts[cid].All(put => put.Time.UtcTicks < stored.FaultTicks);
+            Advance(pin, stored, isRecorded ? stored : new CopyRow(CopyPhase.Waiting, isForAll ? [] : writers), batch, events);
         }
 
         Commit(batch, events, entries[^1].Position);
@@ -153,8 +223,11 @@ internal sealed class CopyObserver(
             events.Add(Describe(type, pin));
 
         // Every owner has heard of a fault, and so hears of its end too.
-        var next = new CopyRow(phase, phase == CopyPhase.Waiting ? from.Writers : []);
-        if (next.Phase == stored.Phase && next.Writers.SequenceEqual(stored.Writers))
+        var next = new CopyRow(phase, phase == CopyPhase.Waiting ? from.Writers : [])
+        {
+            FaultTicks = type is null ? from.FaultTicks : timeProvider.GetUtcNow().UtcTicks,
+        };
+        if (next.Phase == stored.Phase && (phase == CopyPhase.Replicated || type is null) && next.Writers.SequenceEqual(stored.Writers))
             return;
         if (phase == CopyPhase.Replicated)
             batch.Delete(GetKey(pin.Pin.Cid));
@@ -178,15 +251,19 @@ internal sealed class CopyObserver(
             ? new(BinaryPrimitives.ReadUInt64LittleEndian(row), BinaryPrimitives.ReadUInt64LittleEndian(row.AsSpan(8)))
             : null;
 
-    /// <summary>Writes the phases and the events with the progress, and empties both.</summary>
+    /// <summary>Writes the phases and the events, with the progress if there are readers, and empties both.</summary>
     private void Commit(WriteBatch batch, List<JournalEntry> events, JournalPosition? reached = null)
     {
-        var position = reached ?? _position.GetValueOrDefault();
-        Span<byte> row = stackalloc byte[24];
-        BinaryPrimitives.WriteUInt64LittleEndian(row, position.Offset);
-        BinaryPrimitives.WriteUInt64LittleEndian(row[8..], position.Run);
-        BinaryPrimitives.WriteInt64LittleEndian(row[16..], timeProvider.GetUtcNow().UtcTicks);
-        batch.Put(ObserverKeys.CopyProgress, row);
+        var position = reached ?? _position;
+        if (position is { } progress)
+        {
+            Span<byte> row = stackalloc byte[24];
+            BinaryPrimitives.WriteUInt64LittleEndian(row, progress.Offset);
+            BinaryPrimitives.WriteUInt64LittleEndian(row[8..], progress.Run);
+            BinaryPrimitives.WriteInt64LittleEndian(row[16..], timeProvider.GetUtcNow().UtcTicks);
+            batch.Put(ObserverKeys.CopyProgress, row);
+        }
+
         _state.Journal.Append(batch, [.. events]);
         _position = position;
         batch.Clear();

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 
 namespace Cluster.Consensus.Events;
@@ -16,8 +17,16 @@ internal sealed record CopyRow(CopyPhase Phase, IReadOnlyList<string> Writers)
     /// <summary>Whether all readers wait for the next event.</summary>
     public bool ConcernsAll => Phase != CopyPhase.Replicated && Writers.Count == 0;
 
-    /// <summary>Reads the phase, and the names that follow it, each with a line feed in front.</summary>
-    public static CopyRow Parse(ReadOnlySpan<byte> row) => new((CopyPhase)row[0], Encoding.UTF8.GetString(row[1..]).Split('\n')[1..]);
+    /// <summary>The time of the event of a fault, in ticks; 0 if there is none, or if it is not known.</summary>
+    public long FaultTicks { get; init; }
 
-    public byte[] ToBytes() => [(byte)Phase, .. Encoding.UTF8.GetBytes(string.Concat(Writers.Select(static name => "\n" + name)))];
+    /// <summary>Reads the phase, the time of a fault in decimal, and the names that follow it, each with a line feed in front.</summary>
+    public static CopyRow Parse(ReadOnlySpan<byte> row)
+    {
+        var lines = Encoding.UTF8.GetString(row[1..]).Split('\n');
+        return new((CopyPhase)row[0], lines[1..]) { FaultTicks = lines[0] is "" ? 0 : long.Parse(lines[0], CultureInfo.InvariantCulture) };
+    }
+
+    public byte[] ToBytes() =>
+        [(byte)Phase, .. Encoding.UTF8.GetBytes(string.Join('\n', Writers.Prepend(FaultTicks.ToString(CultureInfo.InvariantCulture))))];
 }

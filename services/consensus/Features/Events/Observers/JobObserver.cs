@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using Cluster.Consensus.Jobs;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.Placement;
@@ -11,20 +10,20 @@ using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Ipld;
 using Libp2p;
+using static Cluster.Consensus.Events.ObservedJob;
 using Event = Cluster.Contracts.Api.V1.Event;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Events;
 
-/// <summary>Records the ends of replicated jobs, of those of the local runner, and of the scrubs that were requested through it.</summary>
+/// <summary>
+/// Records the starts and ends of replicated jobs and of the scrubs that were requested through this peer, and the ends of the jobs of the
+/// local runner.
+/// </summary>
 internal sealed class JobObserver(
     IConsensus consensus, MetricCache metrics, MoveSurvey survey, ClusterOptions options, TimeProvider timeProvider, ILogger logger,
     Func<PeerId, V1.ScrubRequest, CancellationToken, Task<V1.ScrubResponse>> scrub) : IWorker
 {
-    private const string Drain = "drain";
-    private const string Repair = "repair";
-    private const string Rebalance = "rebalance";
-    private const string Scrub = "scrub";
     private const int MaxJobsPerStep = 1024;
     private const int DelayFactor = 19;
 
@@ -41,14 +40,14 @@ internal sealed class JobObserver(
     /// <summary>Notes the removal of a job, which may have come and gone between two steps. Thread-safe.</summary>
     public void OnJobRemoved(ClusterJob job)
     {
-        if (ObservedJob.FromStored(job) is { } observed)
+        if (FromStored(job) is { } observed)
             ImmutableInterlocked.Update(ref _removed, jobs => jobs.Add(observed));
     }
 
     /// <summary>Notes a scrub whose end is to be awaited. Thread-safe.</summary>
-    public void OnScrubStarted(PeerId peer, Cid cid) => Report(() =>
+    public void OnScrubStarted(PeerId peer, Cid cid) => Report(EventTypes.JobStarted, () =>
     {
-        _state.Database.Put(new ObservedJob(Scrub, peer, cid).Key, [0], Durability.Buffered);
+        Start(new ObservedJob(Scrub, peer, cid));
         _signal.Set();
     });
 
@@ -56,8 +55,9 @@ internal sealed class JobObserver(
     public void OnCompleted(JobKey job, JobProgress progress)
     {
         var reason = progress.Failed > 0 ? $"{progress.Failed} pins have failed" : string.Empty;
+        var observed = new ObservedJob(job.Kind.ToString().ToLowerInvariant(), job.Peer);
         if (job.Kind != JobKind.Expiry || progress.Changed + progress.Failed > 0)
-            Report(() => End(new ObservedJob(job.Kind.ToString().ToLowerInvariant(), job.Peer), new(reason), isInForce: false));
+            Report(EventTypes.JobEnded, () => End(observed, new(reason), isInForce: false));
     }
 
     public async Task<Pace> StepAsync(CancellationToken cancellationToken)
@@ -65,20 +65,21 @@ internal sealed class JobObserver(
         using var deadline = new Deadline(StepTimeout, timeProvider, cancellationToken);
         _signal.Reset();
         _jobsChanged = consensus.State.Jobs.WhenChanged;
-        var inForce = consensus.State.Jobs.All.Select(ObservedJob.FromStored).OfType<ObservedJob>().ToHashSet();
-        foreach (var job in inForce.Union(Interlocked.Exchange(ref _removed, [])).Where(job => !_state.Database.Contains(job.Key)))
-            _state.Database.Put(job.Key, [0], Durability.Buffered);
+        var inForce = consensus.State.Jobs.All.Select(FromStored).OfType<ObservedJob>().ToHashSet();
+        foreach (var job in inForce.Union(Interlocked.Exchange(ref _removed, [])))
+            Start(job);
 
         var began = timeProvider.GetTimestamp();
         var rows = _state.Database.ReadRows(ObserverKeys.Jobs, MaxJobsPerStep);
         var isRunning = rows.Count == MaxJobsPerStep;
         foreach (var (key, value) in rows)
         {
-            var job = ObservedJob.Parse(key);
+            var job = Parse(key);
             var isInForce = inForce.Contains(job);
-            if (value is [1] && isInForce)
+            var hasEnded = value is not [(byte)JobPhase.Running];
+            if (hasEnded && isInForce)
                 continue;
-            if (value is [1])
+            if (hasEnded)
                 End(job, null, isInForce);
             else if (await FindOutcomeAsync(job, isInForce, deadline.Token) is { } outcome)
                 End(job, outcome, isInForce);
@@ -128,29 +129,35 @@ internal sealed class JobObserver(
         return pins.MoveNext();
     }
 
+    /// <summary>Records the start of a job, unless it has a row already.</summary>
+    private void Start(ObservedJob job)
+    {
+        if (_state.Database.Contains(job.Key))
+            return;
+        using var batch = new WriteBatch();
+        batch.Put(job.Key, [(byte)JobPhase.Running]);
+        _state.Journal.Append(batch, Describe(EventTypes.JobStarted, job).ToEntry());
+    }
+
     /// <summary>Ends a job, with an event unless the outcome is null. Its row stays as long as it is in force.</summary>
     private void End(ObservedJob job, Outcome? outcome, bool isInForce)
     {
         using var batch = new WriteBatch();
         if (isInForce)
-            batch.Put(job.Key, [1]);
+            batch.Put(job.Key, [(byte)(outcome?.Pins > 0 ? JobPhase.EndedWithRest : JobPhase.Ended)]);
         else
             batch.Delete(job.Key);
-        var message = new Event
-        {
-            Type = EventTypes.JobEnded,
-            Job = job.Name,
-            Peer = job.PeerText,
-            PeerName = metrics.PingOf(job.Peer).PeerName,
-            Cid = job.CidText,
-            Reason = outcome?.Reason ?? string.Empty,
-            PinCount = outcome?.Pins ?? 0,
-        };
+        var message = Describe(EventTypes.JobEnded, job);
+        message.Reason = outcome?.Reason ?? string.Empty;
+        message.PinCount = outcome?.Pins ?? 0;
         _state.Journal.Append(batch, outcome is null ? [] : [message.ToEntry()]);
     }
 
+    private Event Describe(string type, ObservedJob job) =>
+        new() { Type = type, Job = job.Name, Peer = job.PeerText, PeerName = metrics.PingOf(job.Peer).PeerName, Cid = job.CidText };
+
     /// <summary>Writes for a caller whose own work has succeeded, and must not fail for its event.</summary>
-    private void Report(Action write)
+    private void Report(string type, Action write)
     {
         try
         {
@@ -158,30 +165,10 @@ internal sealed class JobObserver(
         }
         catch (StorageException error)
         {
-            EventsLog.EventLost(logger, EventTypes.JobEnded, error.Message);
+            EventsLog.EventLost(logger, type, error.Message);
         }
     }
 
     /// <summary>The unfinished work of a job, in words and as the number of pins that lack a copy.</summary>
     private sealed record Outcome(string Reason, long Pins = 0);
-
-    private sealed record ObservedJob(string Name, PeerId Peer, Cid Cid = default)
-    {
-        public string PeerText => Peer.IsDefined ? Peer.ToString() : string.Empty;
-
-        public string CidText => Cid.IsDefined ? Cid.ToString() : string.Empty;
-
-        public byte[] Key => [.. ObserverKeys.Jobs, .. Encoding.ASCII.GetBytes($"{Name}/{PeerText}/{CidText}")];
-
-        public static ObservedJob? FromStored(ClusterJob job) =>
-            job.Type is ClusterJobType.Drain or ClusterJobType.Repair or ClusterJobType.Rebalance
-                ? new(job.Type.ToString().ToLowerInvariant(), job.Peer)
-                : null;
-
-        public static ObservedJob Parse(byte[] key)
-        {
-            var parts = Encoding.ASCII.GetString(key).Split('/');
-            return new(parts[0], parts[1] is "" ? default : PeerId.Parse(parts[1]), parts[2] is "" ? default : Cid.Parse(parts[2]));
-        }
-    }
 }

@@ -14,13 +14,16 @@ internal static class ObserverKeys
     /// <summary>Prefix of: peer ID → nothing.</summary>
     public static ReadOnlySpan<byte> AwayPeers => [0x46, (byte)'p'];
 
+    /// <summary>Prefix of: ID of a member → nothing. The prefix alone marks that the members have been stored once.</summary>
+    public static ReadOnlySpan<byte> Members => [0x46, (byte)'n'];
+
     /// <summary>Prefix of: ID of an absent peer whose pins may lack copies → <see cref="Outage"/>.</summary>
     public static ReadOnlySpan<byte> Outages => [0x46, (byte)'o'];
 
     /// <summary>Prefix of: ID of a peer in maintenance → the end that its event has named, in ticks.</summary>
     public static ReadOnlySpan<byte> Maintenances => [0x46, (byte)'m'];
 
-    /// <summary>Prefix of: job, peer ID and CID as text with slashes → 1 if its end is recorded, else 0.</summary>
+    /// <summary>Prefix of: job, peer ID and CID as text with slashes → <see cref="JobPhase"/>.</summary>
     public static ReadOnlySpan<byte> Jobs => [0x46, (byte)'j'];
 
     /// <summary>Prefix of: peer ID → the number of its last healing that has an event.</summary>

@@ -13,7 +13,7 @@ namespace Cluster.Consensus.Events;
 /// <summary>Records that peers go away and come back. It looks at a peer from an alert until the peer serves its copies again.</summary>
 internal sealed class PeerObserver(
     IConsensus consensus, MetricCache metrics, PlacementReader placement, ReplacementObserver replacements, ClusterOptions options,
-    TimeProvider timeProvider) : IWorker
+    Membership membership, TimeProvider timeProvider) : IWorker
 {
     /// <summary>Followers come and go for good. The return of further ones is not recorded.</summary>
     private const int MaxAwayPeers = 4096;
@@ -36,7 +36,7 @@ internal sealed class PeerObserver(
         _signal.Set();
     }
 
-    public Task<Pace> StepAsync(CancellationToken cancellationToken)
+    public async Task<Pace> StepAsync(CancellationToken cancellationToken)
     {
         _signal.Reset();
         var database = consensus.State.Database;
@@ -49,8 +49,9 @@ internal sealed class PeerObserver(
 
         foreach (var suspect in _suspects)
         {
-            var (peer, isServing) = (suspect.Key, metrics.IsServing(suspect.Key));
-            if (!isServing && !_away.Contains(peer))
+            var peer = suspect.Key;
+            var isServing = metrics.IsServing(peer);
+            if (!isServing && !_away.Contains(peer) && !await IsRetiredAsync(peer, cancellationToken))
             {
                 var reason = placement.GetLivePeers().Contains(peer) ? "its IPFS daemon does not respond" : "its pings have stopped";
                 var isAwaited = _away.Count < MaxAwayPeers;
@@ -63,10 +64,14 @@ internal sealed class PeerObserver(
                 _suspects.TryRemove(suspect);
         }
 
-        return Task.FromResult(_suspects.IsEmpty && _away.Count == 0 ? Pace.Idle : Pace.After(Interval));
+        return _suspects.IsEmpty && _away.Count == 0 ? Pace.Idle : Pace.After(Interval);
     }
 
     public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(cancellationToken);
+
+    /// <summary>A member that has left is expected to fall silent, and has the event <see cref="EventTypes.PeerRemoved"/>.</summary>
+    private async Task<bool> IsRetiredAsync(PeerId peer, CancellationToken cancellationToken) =>
+        consensus.IsTrusted(peer) && membership.HasLeft(peer, await membership.ListAsync(cancellationToken));
 
     /// <summary>Followers come and go all the time, so one that no pin is allocated to causes no pass over the pinset.</summary>
     private Outage Measure(PeerId peer, CancellationToken cancellationToken)

@@ -58,7 +58,7 @@ internal sealed class OverviewApiService(
         return failures.Build();
     }
 
-    public override Task<PlanPinResponse> PlanPin(PlanPinRequest request, ServerCallContext context)
+    public override async Task<PlanPinResponse> PlanPin(PlanPinRequest request, ServerCallContext context)
     {
         var options = ApiPinMapper.ToMessage(
             new PinOptions { MinCopies = request.MinCopies, MaxCopies = request.MaxCopies, PreferredPeers = { request.PreferredPeers } });
@@ -73,9 +73,12 @@ internal sealed class OverviewApiService(
             : (figures.PreviewAllocation(context.GetScope(), options), false);
         var plan = PinPreview.ToPlan(preview);
         plan.OnlyIfRepeated = onlyIfRepeated;
-        if (!context.GetCaller().SeesCluster())
+        var seesPeers = context.GetCaller().SeesCluster();
+        if (!seesPeers)
             plan.Peers.Clear();
-        return Task.FromResult(plan);
+        if (!plan.Possible)
+            plan.Obstacles.Add(PinPreview.ListObstacles(await figures.DescribePeersAsync(context.CancellationToken), seesPeers));
+        return plan;
     }
 
     public override async Task<FindProvidersResponse> FindProviders(FindProvidersRequest request, ServerCallContext context)

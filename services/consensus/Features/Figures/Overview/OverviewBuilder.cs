@@ -16,7 +16,7 @@ namespace Cluster.Consensus.Figures;
 internal sealed class OverviewBuilder(
     PeerDirectory directory, ClusterFigures cluster, CopyQueries copies, JobRequests requests, ClusterOptions settings, ApiSteps steps,
     PeerDescriber describer, MoveSurvey survey, Replication.IConsensus consensus, TimeProvider timeProvider,
-    IHostApplicationLifetime lifetime, RepairOutlook outlook, Metrics.MetricCache metrics)
+    IHostApplicationLifetime lifetime, RepairOutlook outlook, Metrics.MetricCache metrics, IRebalanceTracker rebalance)
 {
     /// <summary>A regular pass of the scrub is shown as a job only while it has this much left, because most take a moment.</summary>
     private const ulong MinShownPassBytes = 1_000_000_000;
@@ -48,8 +48,10 @@ internal sealed class OverviewBuilder(
             && peers.Any(static peer => peer.State is PeerState.Unreachable or PeerState.IpfsDown);
         var needsSurvey = (mayBeRepairing || hasOutage) && jobs.All(job => job.Type != JobType.Repair);
         Job[] repairs = needsSurvey ? [new() { Type = JobType.Repair, Automatic = true }] : [];
+        var isFinishing = rebalance.IsRunning && jobs.All(job => job.Type != JobType.Rebalance);
+        Job[] finishing = isFinishing ? [new() { Type = JobType.Rebalance, Finishing = true }] : [];
         var (errors, repairSurvey) =
-            await AddProgressAsync(isFollower ? [] : [.. jobs.Where(job => job.Type != JobType.Maintenance), .. repairs]);
+            await AddProgressAsync(isFollower ? [] : [.. jobs.Where(job => job.Type != JobType.Maintenance), .. finishing, .. repairs]);
         var overview = new Overview
         {
             Consensus = figures.Consensus,
@@ -62,7 +64,12 @@ internal sealed class OverviewBuilder(
             FreeBytes = figures.Peers.Sum(peer => peer.GetFreeBytes().GetValueOrDefault().ToApi()),
             CapacityBytes = figures.Peers.Where(peer => peer.GetFreeBytes() is not null).Sum(peer => peer.Space.StorageMax.ToApi()),
             Peers = { peers },
-            Jobs = { jobs, repairs.Where(repair => mayBeRepairing && repair.Progress is { Settled: false }) },
+            Jobs =
+            {
+                jobs,
+                finishing.Where(job => !isFollower && job.Progress is not { RemainingPins: 0 }),
+                repairs.Where(repair => mayBeRepairing && repair.Progress is { Settled: false }),
+            },
         };
         AddEstimates(overview, [.. figures.Peers.Select(peer => peer.Counts?.Scrub).OfType<V1.ScrubResponse>()]);
         if (figures.HasListIndexPercent)
@@ -70,7 +77,14 @@ internal sealed class OverviewBuilder(
         if (figures.UnjoinedAddresses.Count > 0)
             overview.Problems.Add(ProblemFinder.DescribeUnjoined(figures.UnjoinedAddresses));
         if (ProblemFinder.FindLostMajority(figures.LeaderlessMembers, figures.RespondingMembers) is { } lostMajority)
+        {
             overview.Problems.Add(lostMajority);
+
+            // No move can start or end, and a survey that waits for a leader leaves the last estimate in place.
+            foreach (var job in overview.Jobs.Where(static job => job is { Type: not JobType.Scrub, Progress: not null }))
+                job.Progress = new(job.Progress) { TimeLeft = null, BytesPerSecond = 0 };
+        }
+
         overview.Problems.Add(figures.SeparatedMembers.Select(
             id => ProblemFinder.DescribeSeparated(overview.Peers.FirstOrDefault(peer => peer.Id == id) ?? new() { Id = id })));
         if (figures.ExpiryObstacle.Length > 0)
@@ -135,7 +149,7 @@ internal sealed class OverviewBuilder(
 
         // The peers read side by side, so the slowest one decides.
         if (scrubs.Select(static scrub => scrub.SecondsLeft).DefaultIfEmpty().Max() is > 0 and var seconds)
-            progress.TimeLeft = new() { Seconds = seconds };
+            progress = new(progress) { TimeLeft = new() { Seconds = seconds }, StallTime = null };
         if (toScrub > 0)
             overview.Jobs.Add(new Job { Type = JobType.Scrub, Progress = progress });
     }
@@ -162,7 +176,9 @@ internal sealed class OverviewBuilder(
             var report = await steps.RunAsync(
                 "SurveyMoves",
                 ApiTimeout.Count.ToTimeSpan(),
-                token => job.Automatic ? survey.SurveyAutomaticRepairAsync(token) : requests.SurveyAsync(request, token),
+                token => job.Automatic ? survey.SurveyAutomaticRepairAsync(token)
+                    : job.Finishing ? survey.SurveyMovesInProgressAsync(token)
+                    : requests.SurveyAsync(request, token),
                 lifetime.ApplicationStopping);
             var pins = report.Queued + report.Fetching + report.Confirming + report.Releasing + report.Blocked;
             var progress = estimator.Observe(timeProvider.GetUtcNow(), pins, report.Bytes, report.Blocked);

@@ -163,7 +163,7 @@ internal static class ProblemFinder
             yield return Create(ProblemType.RuleLimits, null, limited, $"Too few peers meet the placement rule of {Pins(limited)}.");
         if (plan is { Possible: false })
             yield return Create(ProblemType.TooFewPeers, null, plan.Needed, $"{plan.Reason}");
-        foreach (var job in overview.Jobs.Where(job => job is { Automatic: false, Progress.BlockedPins: > 0 }))
+        foreach (var job in overview.Jobs.Where(job => job is { Automatic: false, Finishing: false, Progress.BlockedPins: > 0 }))
         {
             var peer = overview.Peers.FirstOrDefault(peer => peer.Id == job.Peer);
             var blocked = job.Progress.BlockedPins;

@@ -86,6 +86,14 @@ public sealed class MoveSurvey(
         return result;
     }
 
+    /// <summary>Reports only the moves that have started, which are all that is left of a rebalance after its job.</summary>
+    public async Task<V1.MoveReport> SurveyMovesInProgressAsync(CancellationToken cancellationToken)
+    {
+        var report = new MoveReportBuilder(census, isInForce: false);
+        await AddMovesInProgressAsync(report, placement.CreateView(), cancellationToken);
+        return await report.BuildAsync(isOpen: false, cancellationToken);
+    }
+
     /// <summary>Reports on the move of one pin.</summary>
     public async Task<V1.MoveReport> SurveyPinsAsync(IReadOnlyList<Cid> cids, CancellationToken cancellationToken)
     {

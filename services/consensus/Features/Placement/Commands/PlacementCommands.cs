@@ -47,15 +47,14 @@ public sealed class PlacementCommands(
         var check = stopChecks.Create(new StopCheckOptions { NeedsHash = static _ => false });
         var query = new CensusQuery { Leaving = away, Refresh = true, Filter = static pin => pin.GoodElsewhere == 0 };
         var summary = await check.CountAsync(query, cancellationToken);
-        if (summary.LastCopies is > 0 and var count)
-        {
-            var others = away.Length > 1 ? ", with the peers in maintenance," : string.Empty;
-            throw Reject($"{peer}{others} holds the last copy of {count} pins; raise their replication factor, or use \"peers drain\"")
+        var count = summary.LastCopies;
+        var others = away.Length > 1 ? ", with the peers in maintenance," : string.Empty;
+        var lastCopies = count == 0
+            ? null
+            : Reject($"{peer}{others} holds the last copy of {count} pins; raise their replication factor, or use \"peers drain\"")
                 .WithCause(ErrorCause.LastCopies, ("peer", peer), ("count", count));
-        }
-
-        if (await majority.FindObstacleAsync(summary, away, cancellationToken) is { } obstacle)
-            throw Reject(obstacle);
+        if (ClusterException.Join(lastCopies, await majority.FindObstacleAsync(summary, [peer], cancellationToken)) is { } refusal)
+            throw refusal;
 
         await jobWriter.SetAsync(ClusterJobType.Maintenance, peer, duration, cancellationToken);
     }
