@@ -57,7 +57,7 @@ public sealed class StubGenerationTests
     public async Task The_commands_of_the_manual_give_Go_stubs_that_compile()
     {
         const string Tidy = "go mod tidy";
-        var block = RepositoryFiles.Read("docs/internals/services-over-tcp.md").Split("```").Single(part => part.Contains("--go_out"));
+        var block = RepositoryFiles.Read("docs/reference/services-over-tcp.md").Split("```").Single(part => part.Contains("--go_out"));
         Assert.Contains(Tidy, block);
         var folder = Directory.CreateTempSubdirectory("stubs-").FullName;
         try

@@ -7,7 +7,7 @@ using KuboRpc;
 namespace Cluster.Connector.Deletion;
 
 // No request makes Kubo delete a block without walking all pins, so beside its own Kubo the peer deletes the files itself. It may delete
-// only what Kubo's collection would delete with the anchors of Deleter.Collection.cs. docs/internals/collector.md explains each step.
+// only what Kubo's collection would delete with the anchors of Deleter.Collection.cs. Collecting/README.md explains each step.
 public sealed partial class Deleter
 {
     /// <summary>The peer's own Kubo; null if Kubo has to collect.</summary>

@@ -2,7 +2,7 @@ using Cluster.Contracts.Api.V1;
 
 namespace Cluster.Tracker.Deletion;
 
-/// <summary>Decides whether a spare copy may be deleted. The clauses are explained in docs/internals/deletion.md. Does no I/O.</summary>
+/// <summary>Decides whether a spare copy may be deleted. The clauses are explained in docs/internals/safety.md. Does no I/O.</summary>
 public static class DeletionRule
 {
     /// <summary>The time after which a majority stops waiting for a silent member.</summary>

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Consensus.Tests.PinningService;
 
-/// <summary>The cases of docs/internals/requests.md, on two peers that can be parted.</summary>
+/// <summary>Concurrent requests and claims, on two peers that can be parted.</summary>
 public sealed class ReplicatedRequestTests : IAsyncLifetime
 {
     private static readonly ClusterOptions Settings = new() { PeerName = "peer", AllocateBy = ["freespace"] };

@@ -54,7 +54,7 @@ internal sealed class ConsulServer : IAsyncDisposable
         return await server.ConnectAsync(new SocketsHttpHandler());
     }
 
-    /// <summary>An agent that denies everything without a token. The peers' token has the rights that <c>docs/internals/services-over-tcp.md</c> names.</summary>
+    /// <summary>An agent that denies everything without a token. The peers' token has the rights that the manual names.</summary>
     public static async Task<ConsulServer> StartWithTokensAsync()
     {
         const string master = "6ae1a3b4-7c8c-4a1e-8d5c-0f3f5a4e9b21";

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.EndToEnd.Tests.Guides;
 
-/// <summary>A page of the manual as the steps that its reader takes. docs/internals/developing.md describes the notation.</summary>
+/// <summary>A page of the manual as the steps that its reader takes. tests/README.md describes the notation.</summary>
 internal sealed partial record Guide(string Name, IReadOnlyList<Guide.Step> Steps)
 {
     private static readonly string Folder = Path.Combine(RepositoryPaths.Root, "docs");

@@ -5,7 +5,7 @@ using System.Reflection;
 namespace Cluster.Simulation.Tests.Clusters;
 
 /// <summary>Runs the real features of three to seven peers through random operations and faults, and checks them as a user would.</summary>
-/// <remarks>The numbered checks are listed in docs/internals/simulation.md.</remarks>
+/// <remarks>The numbered checks are listed in tests/Cluster.Simulation.Tests/README.md.</remarks>
 public sealed class ClusterSimulationTests
 {
     private const int UsualSeeds = 300;

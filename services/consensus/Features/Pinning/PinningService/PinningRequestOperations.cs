@@ -9,7 +9,7 @@ namespace Cluster.Consensus.PinningService;
 
 /// <summary>
 /// Makes, replaces and removes requests of the Pinning Service API, each with what becomes of its content in one commit
-/// (docs/internals/requests.md). Thread-safe.
+/// (../README.md). Thread-safe.
 /// </summary>
 public sealed class PinningRequestOperations(IConsensus consensus, PinOperations pins, PinPlanner planner)
 {

@@ -9,7 +9,7 @@ namespace Cluster.Consensus.Pinning;
 /// <summary>
 /// The only way into the pinset for a write that takes something away although no caller has asked for it. A peer that is cut off sees
 /// neither the copies nor the newer wishes of the others, and its writes reach all of them later. Such a write therefore needs a majority
-/// of the known members. <see cref="RemovalRule"/> says which writes these are, and docs/internals/removals.md lists them. Thread-safe.
+/// of the known members. <see cref="RemovalRule"/> says which writes these are, and README.md lists them. Thread-safe.
 /// </summary>
 public sealed class RemovalGate(IConsensus consensus, IExpiryClock clock, ICopyCensus census, TimeProvider timeProvider, ILogger logger)
 {
