@@ -12,8 +12,9 @@ const holdings = (pinCount: Count, folders: Count, sites: Count) =>
 const files = (count: Count) => counted(count, 'file');
 const items = (count: Count) => counted(count, 'item');
 const few = (names: string[]) => list(names.length > 10 ? [...names.slice(0, 9), `${number(names.length - 9)} more`] : names);
-const areFull = (names: string) => `${list(names.split(','))} ${names.includes(',') ? 'are' : 'is'} full`;
+const are = (names: string, state: string) => `${list(names.split(','))} ${names.includes(',') ? 'are' : 'is'} ${state}`;
 const FREE_CAPACITY = 'An administrator can purge content under Removed pins, raise Datastore.StorageMax, or add a machine under Peers.';
+const otherPeers = (names: string[]) => (names.length > 0 ? named`another peer, such as ${names[0] ?? ''}.` : 'another peer.');
 const forTime = (seconds: number) => (seconds > 0 ? ` for ${duration(seconds)}` : '');
 
 export const text = {
@@ -43,6 +44,7 @@ export const text = {
   },
   copyDetails: 'Copy details',
   tryAgain: 'Try again',
+  checkAgain: 'Check again',
   copy: (name: string) => `Copy: ${name}`,
   of: (part: Count, total: Count) => `${number(part)} of ${number(total)}`,
   ago: (seconds: number) => `${duration(seconds)} ago`,
@@ -99,12 +101,13 @@ export const text = {
       NOT_ENOUGH_PEERS: ({ count, peers, untagged } = {}) =>
         [
           `Too few peers can store ${count ? copies(count) : 'the copies'}. Choose fewer copies, or start the peers that are offline.`,
-          peers && `${areFull(peers)}. ${FREE_CAPACITY}`,
+          peers && `${are(peers, 'full')}. ${FREE_CAPACITY}`,
           untagged && `${untagged} lacks a tag that the allocator requires.`,
         ]
           .filter(Boolean)
           .join(' '),
-      PEER_FULL: ({ peers = 'a peer' } = {}) => `Too few copies were stored, because ${areFull(peers)} or cannot write. ${FREE_CAPACITY}`,
+      PEER_FULL: ({ peers = 'a peer' } = {}) =>
+        `Too few copies were stored, because ${are(peers, 'full')} or cannot write. ${FREE_CAPACITY}`,
       NO_MAJORITY: ({ uncertain } = {}) =>
         `Changes need a majority of the peers, and none has answered in time. Start the peers that are offline.${
           uncertain ? ' This change may still take effect, and repeating it does no harm.' : ''
@@ -135,10 +138,27 @@ export const text = {
       ADMIN_KEY_NEEDED: () =>
         'The first key must belong to an administrator and must not expire. Choose New key in the row of a user with the role admin.',
       LAST_ADMIN_KEY: () => 'No administrator would have a key that never expires. First create one with New key under Users.',
-      PEERS_MAY_STAY_OPEN: ({ peers = '', count }) => {
+      MAJORITY_AT_RISK: ({ needed, members, left, down, maintenance, removal }) =>
+        [
+          `The cluster would refuse all changes, because they need ${needed} of the ${members} ${removal ? 'remaining ' : ''}peers, and ${left} would be left.`,
+          down && `First start ${list(down.split(','))}, or choose Remove peer under Peers for a machine that is gone for good.`,
+          maintenance && `${are(maintenance, 'in maintenance')}, and may stop at any time. First choose End maintenance.`,
+          needed === members && !removal && 'Add a machine first. If this peer is to leave for good, choose Drain and then Finish.',
+        ]
+          .filter(Boolean)
+          .join(' '),
+      RELAY_NEEDED: () =>
+        'The cluster would refuse all changes, because the other peers reach each other only through this one. Forward the port 9096 to one of them.',
+      UPLOAD_UNREPORTED: ({ sender }) =>
+        `It may have the only copy of an upload that ${sender} has not reported. Start ${sender}, or drain it if it is gone for good.`,
+      PEER_LAGS: ({ lagging }) => `${lagging} may have pins that are not known here yet. Check again in a minute.`,
+      PINSET_UNCONFIRMED: () => 'No other trusted peer has confirmed the list of pins. Start one, or choose Maintenance for a reboot.',
+      PEERS_MAY_STAY_OPEN: ({ peers = '', count, password }) => {
         const ids = peers.split(',');
         const names = list(Number(count) > ids.length ? [...ids, 'others'] : ids);
-        return `These peers are offline or too old to check keys: ${names}. Start or upgrade them, or select "Go on" above.`;
+        return `These peers are offline or too old to check keys: ${names}. Start or upgrade them, or select "Go on".${
+          password ? ' While no other peer is running, that works only if you sign in with a password.' : ''
+        }`;
       },
       NOT_CAUGHT_UP: () =>
         'This peer has not caught up with its cluster. Start another peer. If the others are gone for good, choose Drain under Peers.',
@@ -196,6 +216,10 @@ export const text = {
     none: (host: string) => `Cannot connect to ${host}.`,
     lost: (host: string, time?: string) =>
       `Cannot connect to ${host}.${time ? ` This page was last updated at ${time}.` : ''} Reconnecting…`,
+    retired: (peer: string, others: string[]) => [
+      named`Peer ${peer} was retired, and its console has stopped. Use that of `,
+      otherPeers(others),
+    ],
     restarting: 'The peer is restarting a service. Reconnecting…',
     status: (status: number) =>
       status === 431 || status === 414
@@ -245,13 +269,14 @@ export const text = {
     outdated: (seconds: number) => `Out of date: counted ${duration(seconds)} ago`,
     recounting: 'The numbers below may be wrong until the next count finishes.',
     onlyPeer: 'If its disk fails, your content is lost. Add a second machine to keep another copy.',
-    singleCopies: 'If the disk with that copy fails, the content is lost. Edit those pins to keep at least 2 copies.',
+    singleCopies: 'If the disk with that copy fails, the content is lost. Open the pin, and choose Edit to keep at least 2 copies.',
+    onlyOn: (pin: Node, peer: Node) => [pin, ' is only on ', peer],
     lastCopy: 'If one more disk fails, content is lost. Bring the missing peers back, or add a machine.',
     refused: 'The cluster has lost its majority. Start the peers that are offline.',
     verdicts: {
       replicated: 'All pins are fully replicated',
       onlyPeer: 'Your content is on only one machine',
-      singleCopies: 'Some pins have only one copy',
+      singleCopies: (count: Count) => `${counted(count, 'pin has', 'pins have')} only one copy`,
       ready: 'The cluster is ready',
       attention: 'The cluster needs attention',
       counting: 'Counting copies…',
@@ -303,6 +328,10 @@ export const text = {
     name: (type: string, peer: string) => (peer ? rich`${type} of ${peer}` : type),
     until: 'Until',
     counting: 'Estimating…',
+    noMajority: 'Waiting until the majority of the peers is back',
+    stalled: (seconds: number) => `No progress${forTime(seconds)}`,
+    moving: (count: number) => `${counted(count, 'pin is', 'pins are')} being moved already.`,
+    inForce: 'A rebalance is running.',
     done: 'Nothing left to move',
     started: 'The job has started.',
     stopped: 'The job was stopped.',
@@ -436,6 +465,7 @@ export const text = {
       ipfsDown: 'IPFS daemon offline',
       rejecting: 'Does not trust this peer',
       drained: 'Drained',
+      retired: 'Retired',
       drainBlocked: 'Drain blocked',
       confirming: 'Draining, waiting for confirmations',
       maintenance: 'In maintenance',
@@ -482,6 +512,10 @@ export const text = {
     removeMeaning: 'The other peers have all its content. Removing it from the cluster stops it, and you can then turn the machine off.',
     dismissMeaning: 'Do this only if the machine is gone for good. It then no longer counts towards the majority that changes need.',
     shutDown: 'The other peers have all its content. Stop the peer on its machine, which you can then turn off.',
+    servesConsole: (others: string[], isRaft: boolean) => [
+      `This console runs on that peer, and ends with it. ${isRaft ? 'Go on' : 'Choose Finish'} in the console of `,
+      otherPeers(others),
+    ],
     awaitsStop: 'Waiting for the peer to stop. The others notice that within a minute.',
     hasLeft: 'The peer has left the cluster. Finish removes its drain from the list of jobs.',
     title: (peer: string) => rich`Drain peer ${peer}?`,
@@ -504,9 +538,9 @@ export const text = {
   stopCheck: {
     open: 'Safe to stop?',
     title: (peer: string) => rich`Is it safe to stop ${peer}?`,
-    again: 'Check again',
     verifying: (count: Count) => `Not yet. Other peers are still verifying their copies of ${pins(count)}.`,
     yes: 'Yes. Each of its pins currently has a good copy on another peer.',
+    refused: 'No.',
     no: (count: Count) => `No. ${counted(count, 'pin has', 'pins have')} no copy on another peer that can be relied on.`,
     reasons: {
       STOP_REASON_UNSPECIFIED: () => '',
@@ -532,6 +566,8 @@ export const text = {
     none: 'No pins yet.',
     noneInviting: 'No pins yet. Drop a file on this page, or pin a CID.',
     noMatch: (query?: string) => (query ? rich`No pin matches "${query}".` : 'No pin matches these filters.'),
+    onlyFiles: 'Only files in folders match.',
+    wholeValues: 'Metadata is found only by its whole key and value. With nothing after the "=", any value matches.',
     onlySites: 'All pins hold versions of sites, and are shown under their site.',
     showSites: (hidden: number) => `Show versions of sites${hidden > 0 ? ` (${number(hidden)})` : ''}`,
     showVersions: (hidden: number) => `Show old versions of folders${hidden > 0 ? ` (${number(hidden)})` : ''}`,
@@ -637,6 +673,7 @@ export const text = {
       leftOut: (count: number) => `This leaves out ${pins(count)} that you cannot edit, such as those of users and sites:`,
       removedKeys: 'Metadata keys to remove',
       removedKeysHint: 'Enter one key per line. The keys that you neither set nor remove keep their values.',
+      paddedKey: (key: string) => rich`This removes only the key "${key}" with its blanks, and keeps "${key.trim()}".`,
       fewerCopies: 'A pin that has more copies than the new maximum loses the surplus.',
       expires: 'These pins are unpinned when they expire, also those that have a later expiry or none now.',
       running: 'Editing pins…',
@@ -825,6 +862,7 @@ export const text = {
     openOnGateway: 'Open on gateway',
     download: 'Download',
     downloadAs: (format: string) => `Download (${format})`,
+    zipNames: 'Downloading a ZIP file. It changes names that Windows forbids: ? becomes %3F, and " becomes %22. Its comment lists them.',
     downloadEntry: (name: string) => `Download ${name}`,
     copyLink: (name: string) => `Copy link to ${name}`,
     count: (count: number, isWhole: boolean) => `${isWhole ? '' : 'At least '}${items(count)}`,
@@ -948,8 +986,22 @@ export const text = {
       names.length > 0 && named`, such as ${list(names)}`,
       '.',
     ],
-    tooFew: (needed: number, available: number) =>
-      `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it. Choose fewer copies, or free up space.`,
+    tooFew: (needed: number, available: number, hasObstacles: boolean) =>
+      `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it.${
+        available > 0 ? ` Choose fewer copies${hasObstacles ? '' : ', or add a machine'}.` : ''
+      }`,
+    obstacle: (obstacle: string, peers: string[]) => {
+      const state = (
+        {
+          PEER_OBSTACLE_OFFLINE: 'offline',
+          PEER_OBSTACLE_IPFS_DOWN: 'without a running IPFS daemon',
+          PEER_OBSTACLE_DRAINING: 'being drained',
+          PEER_OBSTACLE_MAINTENANCE: 'in maintenance',
+          PEER_OBSTACLE_FULL: `full. ${FREE_CAPACITY.slice(0, -1)}`,
+        } as Names
+      )[obstacle];
+      return rich` ${are(peers.join() || 'A peer', state ?? 'excluded from new copies')}.`;
+    },
     ruleNeedsCopies: 'A pin with a rule cannot be on all peers. Choose "Custom…" under Copies.',
     tooFewForRule: (needed: number, available: number) =>
       `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it under this rule. Change the copies or the rule.`,
@@ -987,6 +1039,7 @@ export const text = {
     kept: 'Keep as it is',
     key: 'Key',
     value: 'Value',
+    blankKey: 'A key cannot consist of blanks.',
     repeatedKey: 'A key is entered twice. It can have only one value.',
     addEntry: 'Add entry',
     removeEntry: (position: number) => `Remove entry ${position}`,
@@ -1006,7 +1059,7 @@ export const text = {
     administration: 'Users, keys, sites and denials',
     none: 'No events yet.',
     noMatch: 'No event matches.',
-    search: 'Search by name',
+    search: 'Search by name or CID',
     noneHere: 'This page has no matching events. Choose Next to see older ones.',
     showNew: (count: number) => `Show ${counted(count, 'new event')}`,
     similar: (count: number) => `, and ${number(count)} more in the same minute`,
@@ -1042,6 +1095,10 @@ export const text = {
       ],
       maintenance: (peer: Node, end: string) => ['Peer ', peer, ` went into maintenance until ${end}`],
       back: (peer: Node) => ['Peer ', peer, ' is back online'],
+      restarted: (peer: Node, seen: string) => ['Peer ', peer, ` was down, and has started again. It was last seen running on ${seen}`],
+      joined: (peer: Node) => ['Peer ', peer, ' joined the cluster'],
+      left: (peer: Node) => ['Peer ', peer, ' left the cluster'],
+      started: (job: string, subject: Node) => [`The ${job}`, subject && ' of ', subject, ' started'],
       ended: (job: string, subject: Node) => [`The ${job}`, subject && ' of ', subject, ' ended'],
       reset: 'Some events from this period are no longer available',
     },
@@ -1051,6 +1108,7 @@ export const text = {
       'audit.user.removed': (user: Node) => ['Removed the user ', user],
       'audit.user.suspended': (user: Node) => ['Suspended the user ', user],
       'audit.user.suspension_ended': (user: Node) => ['Ended the suspension of ', user],
+      'audit.user.handed_over': (user: Node, giver: Node) => ['Handed what ', giver, ' stored over to ', user],
       'audit.key.created': (user: Node, key: Node) => ['Created the key ', key, ' of ', user],
       'audit.key.revoked': (user: Node, key: Node) => ['Revoked the key ', key, ' of ', user],
       'audit.apis.closed': () => 'Closed the APIs to clients without credentials',
@@ -1081,6 +1139,7 @@ export const text = {
     remover: 'Removed by',
     owners: 'Returns to',
     ownerFilter: 'Only the pins of the user',
+    exactOwner: 'The name of the user must be exact.',
     stillPinned: 'Others have kept the content',
     spare: 'Copies that wait for deletion',
     spareEnd: 'Ends',
@@ -1124,6 +1183,7 @@ export const text = {
       'They delete its blocks at their next garbage collection, unless another pin contains them.',
     stillPinned: (count: number) => `This leaves out ${pins(count)} whose content others have kept:`,
     running: 'Purging…',
+    offline: (peer: string) => `${peer} is offline, and may still have the content. Purge it again when that peer is back.`,
     unconfirmed: (peer: string, reason: string) => `${peer} may still have the content (${reason}).`,
     done: (count: number) => `Purged ${pins(count)}.`,
   },
@@ -1139,6 +1199,7 @@ export const text = {
     ownPins: 'Your pins',
     ownStorage: 'Your storage',
     noLimit: 'No limit',
+    zeroLimit: 'A limit cannot be 0, or less than a byte or a second. Enter more, or empty the field for no limit.',
     none: 'No users yet. Each user gets a role, quotas and keys.',
     open: 'Anyone who can reach this port can change the cluster.',
     howToClose: 'To require a sign-in, create an administrator and give it a key.',

@@ -9,10 +9,11 @@ import { Page } from '../ui/layout';
 import { UserText } from '../ui/UserText';
 import { EventList } from './EventList';
 
+const OUTAGES = ['peer.away', 'peer.back', 'peer.replaced', 'peer.restarted'];
 const TYPES = new Map([
   ['pinned', ['pin.added', 'request.added']],
   ['unpinned', ['pin.removed', 'request.removed']],
-  ['faults', ['pin.failed', 'pin.degraded', 'pin.healed', 'request.failed', 'site.failed', 'peer.away', 'peer.back', 'peer.replaced']],
+  ['faults', ['pin.failed', 'pin.degraded', 'pin.healed', 'request.failed', 'site.failed', ...OUTAGES]],
   ['published', ['site.published']],
   ['peers', ['peer', 'job']],
 ]);

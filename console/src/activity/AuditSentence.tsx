@@ -9,7 +9,15 @@ import { UserText } from '../ui/UserText';
 const SENTENCES: Partial<Record<string, (subject: ComponentChildren, part: ComponentChildren) => ComponentChildren>> = text.activity.audit;
 
 /** Says what an audit event has changed. The names are no links, because what they name may be gone. */
-export function AuditSentence({ event: { type, user, site, cid, keyId, siteVersion, settings, previousSettings } }: { event: Event }) {
+export function AuditSentence({ event }: { event: Event }) {
+  const { type, user, giver, site, cid, keyId, siteVersion, settings, previousSettings } = event;
+  const part = giver ? (
+    <b>
+      <UserText>{giver}</UserText>
+    </b>
+  ) : (
+    <code>{keyId || siteVersion}</code>
+  );
   const subject = (
     <b>
       <UserText>{user || site || shortId(cid)}</UserText>
@@ -22,7 +30,7 @@ export function AuditSentence({ event: { type, user, site, cid, keyId, siteVersi
     <div class="status event neutral">
       <Icon shape={ShieldCheck} />
       <div>
-        <p>{SENTENCES[type]?.(subject, <code>{keyId || siteVersion}</code>) ?? type}</p>
+        <p>{SENTENCES[type]?.(subject, part) ?? type}</p>
         {changes.length > 0 && (
           <small>
             <UserText>{changes.join(', ')}</UserText>

@@ -57,6 +57,14 @@ function describe(event: Event): [Tone, ComponentChildren, IconNode?] {
       return ['neutral', words.ended('maintenance', peer)];
     case 'peer.back':
       return ['good', words.back(peer)];
+    case 'peer.restarted':
+      return ['warning', words.restarted(peer, event.lastSeenTime ? date(event.lastSeenTime) : '')];
+    case 'peer.joined':
+      return ['good', words.joined(peer)];
+    case 'peer.removed':
+      return ['neutral', words.left(peer)];
+    case 'job.started':
+      return ['busy', words.started(event.job, event.cid ? pin : peer)];
     case 'job.ended':
       return [event.reason ? 'warning' : 'good', words.ended(event.job, event.cid ? pin : peer)];
     default:

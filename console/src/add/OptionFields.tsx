@@ -5,12 +5,13 @@ import { text } from '../text';
 import { Button } from '../ui/Button';
 import { NumberField, Select, TextField } from '../ui/fields';
 import { Status } from '../ui/Status';
-import { type DraftProps, MAX_DAYS } from './draft';
+import { type DraftProps, MAX_DAYS, toEntries } from './draft';
 
 const words = text.options;
 
-function MetadataFields({ draft: { metadata }, onChange }: DraftProps) {
-  const keys = metadata.map(([key]) => key);
+function MetadataFields({ draft, onChange }: DraftProps) {
+  const { metadata } = draft;
+  const keys = toEntries(draft).map(([key]) => key);
   const isRepeated = (i: number) => keys[i] !== '' && keys.indexOf(keys[i] ?? '') < i;
   return (
     <fieldset class="field">
@@ -22,7 +23,7 @@ function MetadataFields({ draft: { metadata }, onChange }: DraftProps) {
             label={`${words.key} ${i + 1}`}
             placeholder={words.key}
             required={value !== ''}
-            error={isRepeated(i) ? words.repeatedKey : undefined}
+            error={isRepeated(i) ? words.repeatedKey : key && !keys[i] ? words.blankKey : undefined}
             value={key}
             onChange={(typed) => onChange({ metadata: metadata.with(i, [typed, value]) })}
           />

@@ -20,8 +20,18 @@ export function Plan({ draft, uploadSize }: { draft: Draft; uploadSize?: number 
       </Status>
     );
   if (!data) return null;
-  const tooFew = hasRule ? text.add.tooFewForRule : text.add.tooFew;
-  if (!data.possible) return <Status tone="bad">{tooFew(data.needed, data.available)}</Status>;
+  if (!data.possible)
+    return (
+      <Status tone="bad">
+        {(hasRule ? text.add.tooFewForRule : text.add.tooFew)(data.needed, data.available, data.obstacles.length > 0)}
+        {data.obstacles.map(({ obstacle, peers }) =>
+          text.add.obstacle(
+            obstacle,
+            peers.map(({ id, name }) => peerName(id, name)),
+          ),
+        )}
+      </Status>
+    );
   if (data.onlyIfRepeated) return <Status tone="warning">{text.add.onlyIfRepeated}</Status>;
   return (
     <small>

@@ -16,6 +16,8 @@ export const EMPTY_DRAFT = {
   days: '90',
   keptExpireTime: '',
   metadata: [['', '']] as [string, string][],
+  /** The metadata keys that the pin has, which stay as they are even if they have blanks around them. */
+  storedKeys: [] as string[],
   preferredPeers: [] as string[],
   only: '',
   onePer: '',
@@ -44,6 +46,7 @@ export const fromPin = (pin: Pin): Draft => ({
     : { copies: pin.minCopies < 0 ? 'all' : 'default' }),
   ...(pin.expireTime && { expiry: 'kept', keptExpireTime: pin.expireTime }),
   metadata: Object.entries(pin.metadata),
+  storedKeys: Object.keys(pin.metadata),
   origins: pin.origins.join('\n'),
 });
 
@@ -66,10 +69,14 @@ function toExpireTime({ expiry, days, keptExpireTime }: Draft) {
 const toRuleEntries = ({ only, onePer }: Draft) =>
   Object.entries({ 'placement-only': only.trim(), 'placement-one-per': onePer.trim() }).filter(([, value]) => value);
 
+/** Returns the entries of the form without the blanks around new keys, which would make another key that looks the same. */
+export const toEntries = ({ metadata, storedKeys }: Draft) =>
+  metadata.map(([key, value]): [string, string] => [storedKeys.includes(key) ? key : key.trim(), value]);
+
 export const toOptions = (draft: Draft): PinOptions => ({
   ...toPlacement(draft),
   name: draft.name,
-  metadata: Object.fromEntries([...draft.metadata.filter(([key]) => key), ...toRuleEntries(draft)]),
+  metadata: Object.fromEntries([...toEntries(draft).filter(([key]) => key), ...toRuleEntries(draft)]),
   expireTime: toExpireTime(draft),
   origins: toLines(draft.origins),
   direct: false,

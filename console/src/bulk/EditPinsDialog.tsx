@@ -1,4 +1,4 @@
-import { EMPTY_DRAFT, toLines, toOptions } from '../add/draft';
+import { EMPTY_DRAFT, toOptions } from '../add/draft';
 import { OptionFields } from '../add/OptionFields';
 import type { Item } from '../api/batches';
 import { call } from '../api/client';
@@ -18,7 +18,9 @@ export function EditPinsDialog({ items }: { items: (Item & { editable: boolean }
   const draft = form.values;
   const editable = items.filter((item) => item.editable);
   const fields = [...(form.isChanged('copies') ? ['minCopies', 'maxCopies'] : []), ...(form.isChanged('expiry') ? ['expireTime'] : [])];
-  const removeMetadata = toLines(draft.removedKeys);
+  // Without its blanks, a line would name another key.
+  const removeMetadata = draft.removedKeys.split('\n').filter((key) => key.trim());
+  const paddedKey = removeMetadata.find((key) => key !== key.trim());
   const hasChanges = fields.length + removeMetadata.length > 0 || draft.metadata.some(([key]) => key);
 
   function start() {
@@ -43,6 +45,7 @@ export function EditPinsDialog({ items }: { items: (Item & { editable: boolean }
       <ItemNotice tone="neutral" items={items.filter((item) => !item.editable)} says={words.leftOut} />
       <OptionFields draft={draft} onChange={form.update} isPartial />
       <LinesField label={words.removedKeys} hint={words.removedKeysHint} {...form.bind('removedKeys')} />
+      {paddedKey && <Notice tone="warning">{words.paddedKey(paddedKey)}</Notice>}
       {draft.copies !== 'kept' && draft.copies !== 'all' && <Notice tone="warning">{words.fewerCopies}</Notice>}
       {draft.expiry !== 'kept' && draft.expiry !== '' && <Notice tone="warning">{words.expires}</Notice>}
     </BulkDialog>

@@ -5,6 +5,7 @@ import { links } from '../links';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
 import type { ButtonProps } from '../ui/Button';
+import { notify } from '../ui/Toast';
 import { createLink, findSiteLink, openTab, save, withFolderFormat } from './contentLinks';
 
 interface Place {
@@ -12,13 +13,14 @@ interface Place {
   path: string;
 }
 
+async function download(cid: string, path: string) {
+  const link = await createLink(cid, path);
+  save(withFolderFormat(link, 'zip'));
+  if (link.info?.type === 'ENTRY_TYPE_DIRECTORY') notify(text.content.zipNames);
+}
+
 export const DownloadButton = ({ cid, path, ...button }: Place & ButtonProps) => (
-  <ActionButton
-    {...button}
-    icon={Download}
-    attempt={text.attempts.download}
-    action={async () => save(withFolderFormat(await createLink(cid, path), 'zip'))}
-  />
+  <ActionButton {...button} icon={Download} attempt={text.attempts.download} action={() => download(cid, path)} />
 );
 
 /** Opens a file or a folder in a new tab, through the console's own port. Only a gateway runs the scripts of a web site. */

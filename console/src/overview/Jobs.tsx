@@ -3,7 +3,7 @@ import type { Job, JobType } from '../api/schema';
 import { share } from '../format';
 import { FinishDrainButton } from '../peers/FinishDrainButton';
 import { isConfirming, isDrained, shareToCopy } from '../peers/peerState';
-import { mayManage, peerName } from '../state/cluster';
+import { connectionError, mayManage, overview, peerName, refusesChanges, secondsSince } from '../state/cluster';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
 import { Bar } from '../ui/Bar';
@@ -35,6 +35,9 @@ function Progress({ job: { type, progress, endTime, automatic } }: { job: Job })
         {text.jobs.until} <Time value={endTime} />
       </>
     );
+  if (connectionError.value) return <Status tone="neutral">{text.unknown}</Status>;
+  if (type !== 'JOB_TYPE_SCRUB' && !progress?.settled && overview.value && refusesChanges(overview.value))
+    return <Status tone="bad">{text.jobs.noMajority}</Status>;
   if (!progress) return <Status tone="neutral">{text.jobs.counting}</Status>;
   if (progress.settled)
     return progress.blockedPins === '0' ? (
@@ -53,6 +56,8 @@ function Progress({ job: { type, progress, endTime, automatic } }: { job: Job })
     <div class="gauge">
       <Bar fraction={1 - left} />
       {text.jobs.left(progress.remainingPins, progress.remainingBytes, progress.bytesPerSecond, progress.timeLeft)}
+      {progress.stallTime && <Status tone="warning">{text.jobs.stalled(secondsSince(progress.stallTime))}</Status>}
+      {blocked > 0 && <Status tone="warning">{text.jobs.blocked(blocked, type === 'JOB_TYPE_REPAIR')}</Status>}
     </div>
   );
 }
@@ -70,12 +75,17 @@ export function Jobs({ jobs }: { jobs: Job[] }) {
           { title: text.columns.job, cell: (job) => <b>{text.jobs.name(kindOf(job), peerName(job.peer))}</b> },
           { title: text.columns.progress, kind: 'wide', cell: (job) => <Progress job={job} /> },
           { title: text.columns.since, cell: (job) => <Time value={job.startTime} /> },
-          mayManage.value && {
-            title: text.columns.actions,
-            kind: 'actions',
-            cell: (job) =>
-              isDrained(job) ? <FinishDrainButton peer={job.peer} /> : !job.automatic && <StopJobButton type={job.type} peer={job.peer} />,
-          },
+          mayManage.value &&
+            !connectionError.value && {
+              title: text.columns.actions,
+              kind: 'actions',
+              cell: (job) =>
+                isDrained(job) ? (
+                  <FinishDrainButton peer={job.peer} />
+                ) : (
+                  !job.automatic && !job.finishing && <StopJobButton type={job.type} peer={job.peer} />
+                ),
+            },
         ]}
       />
     </Card>

@@ -7,12 +7,9 @@ import { connectionError, isCountOutdated, refusesChanges, secondsSince } from '
 import { text } from '../text';
 import { Icon } from '../ui/Icon';
 import { Status, type Tone } from '../ui/Status';
+import { SingleCopies } from './SingleCopies';
 
 const words = text.overview;
-
-/** Returns whether there are so few copies in total that some pins must have just one. */
-const hasSingleCopies = ({ pins, counts, peers }: Overview) =>
-  peers.every((peer) => peer.counts) && Number(counts?.copies) < 2 * (Number(pins?.healthy) + Number(pins?.misplaced));
 
 /** Returns the tone, the headline and perhaps advice. It claims no more than was counted. */
 function judge(cluster: Overview): [Tone, string, string?] {
@@ -32,7 +29,9 @@ function judge(cluster: Overview): [Tone, string, string?] {
   if (pins.pending !== '0') return ['busy', headlines.pending(pins.pending)];
   if (verdict !== 'VERDICT_HEALTHY' || (pins.healthy === '0' && pins.misplaced === '0')) return ['neutral', headlines.counting];
   if (peers.length === 1) return ['warning', headlines.onlyPeer, words.onlyPeer];
-  return hasSingleCopies(cluster) ? ['warning', headlines.singleCopies, words.singleCopies] : ['good', headlines.replicated];
+  return pins.singleCopy !== '0'
+    ? ['warning', headlines.singleCopies(pins.singleCopy), words.singleCopies]
+    : ['good', headlines.replicated];
 }
 
 function CountAge({ time }: { time: string }) {
@@ -44,19 +43,22 @@ export function Verdict({ cluster }: { cluster: Overview }) {
   const [tone, headline, advice] = judge(cluster);
   const summary = cluster.verdict === 'VERDICT_HEALTHY' ? words.healthy(cluster.peers.length) : words.problems(cluster.problems.length);
   return (
-    <div class={`verdict ${tone}`}>
-      <Icon shape={tone === 'good' ? ShieldCheck : tone === 'bad' || tone === 'warning' ? ShieldAlert : Shield} />
-      <div>
-        <h2>{headline}</h2>
-        {!connectionError.value && <p class="muted">{advice ?? summary}</p>}
+    <>
+      <div class={`verdict ${tone}`}>
+        <Icon shape={tone === 'good' ? ShieldCheck : tone === 'bad' || tone === 'warning' ? ShieldAlert : Shield} />
+        <div>
+          <h2>{headline}</h2>
+          {!connectionError.value && <p class="muted">{advice ?? summary}</p>}
+        </div>
+        {cluster.countTime && <CountAge time={cluster.countTime} />}
+        {advice === words.singleCopies && Number(cluster.pinCount) <= MAX_ROWS && (
+          <a class="button" href={links.pins({ order: 'copies', sites: 'show' })}>
+            {text.problems.showPins}
+          </a>
+        )}
+        {cluster.peers.length === 1 && <AddMachineButton />}
       </div>
-      {cluster.countTime && <CountAge time={cluster.countTime} />}
-      {advice === words.singleCopies && Number(cluster.pinCount) <= MAX_ROWS && (
-        <a class="button" href={links.pins({ order: 'copies', sites: 'show' })}>
-          {text.problems.showPins}
-        </a>
-      )}
-      {cluster.peers.length === 1 && <AddMachineButton />}
-    </div>
+      {advice === words.singleCopies && <SingleCopies key={cluster.pins?.singleCopy} />}
+    </>
   );
 }

@@ -1,3 +1,4 @@
+import { withPeerNames } from '../api/refusals';
 import type { MoveReport } from '../api/schema';
 import { peerName } from '../state/cluster';
 import { useCall } from '../state/useCall';
@@ -20,7 +21,8 @@ export function BlockedMoves({ report, isRepair }: { report: MoveReport; isRepai
       <b>{text.jobs.blocked(report.blocked, isRepair)}</b>
       {examples.map(({ cid, obstacle, obstacleType, obstaclePeer }) => (
         <p key={cid}>
-          <NamedPin cid={cid} />: {text.jobs.obstacles[obstacleType]?.(peerName(obstaclePeer)) ?? <UserText>{obstacle}</UserText>}
+          <NamedPin cid={cid} />:{' '}
+          {text.jobs.obstacles[obstacleType]?.(peerName(obstaclePeer)) ?? <UserText>{withPeerNames(obstacle)}</UserText>}
         </p>
       ))}
     </Notice>

@@ -5,6 +5,7 @@ import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
 import { FormDialog } from '../ui/FormDialog';
 import { Notice } from '../ui/Status';
+import { listOtherConsoles, removedPeer } from './peerState';
 
 const words = text.drain;
 
@@ -13,6 +14,13 @@ function FinishDrainDialog({ peer, name }: { peer: string; name: string }) {
   const isRaft = overview.value?.consensus === 'raft';
   const isListed = findPeer(peer) !== undefined;
   const removes = isRaft && isListed;
+  const isLocal = findPeer(peer)?.local;
+
+  async function finish() {
+    await call(removes ? 'PeerService/RemovePeer' : 'JobService/CancelDrain', { peer });
+    if (removes) removedPeer.value = peer;
+  }
+
   return (
     <FormDialog
       title={words.finishTitle(name)}
@@ -20,10 +28,11 @@ function FinishDrainDialog({ peer, name }: { peer: string; name: string }) {
       confirm={removes ? words.remove : words.finish}
       isDangerous={removes}
       isBlocked={isListed && !isRaft}
-      action={() => call(removes ? 'PeerService/RemovePeer' : 'JobService/CancelDrain', { peer })}
+      action={finish}
     >
       {isListed && <p>{isRaft ? words.removeMeaning : words.shutDown}</p>}
-      {!removes && (
+      {isLocal && <Notice tone="warning">{words.servesConsole(listOtherConsoles(), isRaft)}</Notice>}
+      {!removes && !isLocal && (
         <Notice tone={isListed ? 'busy' : 'good'} role="status">
           {isListed ? words.awaitsStop : words.hasLeft}
         </Notice>

@@ -1,18 +1,18 @@
 import type { Peer } from '../api/schema';
 import { StopJobButton } from '../overview/Jobs';
-import { isFollower, mayManage, overview } from '../state/cluster';
+import { isFollower, mayManage, overview, peers } from '../state/cluster';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
 import { DrainDialog } from './DrainDialog';
 import { FinishDrainButton } from './FinishDrainButton';
 import { MaintenanceDialog } from './MaintenanceDialog';
-import { findDrain, isDrained } from './peerState';
+import { findDrain, hasRetired, isDrained } from './peerState';
 import { RemovePeerButton } from './RemovePeerButton';
 import { StopCheckDialog } from './StopCheckDialog';
 
 export function PeerActions({ peer: { id, state, draining, maintenanceEndTime } }: { peer: Peer }) {
-  if (isFollower.value) return null;
+  if (isFollower.value || peers.value.some(hasRetired)) return null;
   const maintenance = maintenanceEndTime ? (
     <StopJobButton type="JOB_TYPE_MAINTENANCE" peer={id}>
       {text.maintenance.stop}

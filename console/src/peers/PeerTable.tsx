@@ -1,6 +1,6 @@
 import type { Peer, PeerCounts } from '../api/schema';
 import { number, percent } from '../format';
-import { overview } from '../state/cluster';
+import { connectionError, overview } from '../state/cluster';
 import { text } from '../text';
 import { Bar, fillTone } from '../ui/Bar';
 import { Status } from '../ui/Status';
@@ -49,7 +49,10 @@ export const PeerTable = ({ peers, hasActions = false }: { peers: Peer[]; hasAct
     columns={[
       { title: text.columns.peer, cell: (peer) => <PeerLink id={peer.id} /> },
       { title: text.columns.status, cell: (peer) => <State peer={peer} /> },
-      hasActions && { title: text.peers.ipfs, cell: (peer) => text.peers.ipfsStates[peer.state] ?? <Absent>{text.unknown}</Absent> },
+      hasActions && {
+        title: text.peers.ipfs,
+        cell: (peer) => (!connectionError.value && text.peers.ipfsStates[peer.state]) || <Absent>{text.unknown}</Absent>,
+      },
       hasActions && {
         title: text.columns.region,
         cell: ({ tags }) =>

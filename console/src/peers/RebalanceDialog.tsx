@@ -21,9 +21,17 @@ const gauge = (used: string, capacity: string, tone: Tone) => (
   </div>
 );
 
+/** Only queued moves need a rebalance. The others have started, and are completed without one. */
+function summarize(report: MoveReport) {
+  const queued = Number(report.queued);
+  const started = countMoves(report) - queued;
+  const plan = report.ordered ? text.jobs.inForce : (queued > 0 || started === 0) && text.jobs.plan(queued, report.remainingBytes);
+  return [plan, started > 0 && text.jobs.moving(started)].filter(Boolean).join(' ');
+}
+
 const Plan = ({ report }: { report: MoveReport }) => (
   <>
-    <p>{text.jobs.plan(countMoves(report), report.remainingBytes)}</p>
+    <p>{summarize(report)}</p>
     <Table
       rows={report.peers.toSorted((a, b) => peerName(a.peer).localeCompare(peerName(b.peer)))}
       rowKey={(row) => row.peer}
@@ -47,7 +55,7 @@ export function RebalanceDialog() {
       title={text.rebalance.title}
       attempt={text.attempts.rebalance}
       confirm={text.rebalance.start}
-      isBlocked={!plan.data || countMoves(plan.data) === 0}
+      isBlocked={!plan.data || plan.data.ordered || plan.data.queued === '0'}
       action={start}
     >
       {content}

@@ -1,6 +1,7 @@
+import { signal } from '@preact/signals';
 import type { Job, JobProgress, Peer } from '../api/schema';
 import { share } from '../format';
-import { overview, secondsSince } from '../state/cluster';
+import { connectionError, overview, peerName, peers, secondsSince } from '../state/cluster';
 import { text } from '../text';
 import type { Tone } from '../ui/Status';
 
@@ -22,8 +23,20 @@ export const isConfirming = (progress?: JobProgress) =>
 export const shareToCopy = ({ remainingPins, copiedPins, totalPins }: JobProgress) =>
   share(Number(remainingPins) - Number(copiedPins), totalPins);
 
+/** The last peer that was removed through this page. Its drain is no longer listed when it stops. */
+export const removedPeer = signal('');
+
+/** Returns whether a peer serves this console, and has stopped because it was retired. */
+export const hasRetired = ({ id, local }: Peer) =>
+  local && connectionError.value !== undefined && (id === removedPeer.value || isDrained(findDrain(id)) === true);
+
+/** Returns the names of the peers whose consoles can take the place of this one. */
+export const listOtherConsoles = () =>
+  peers.value.filter((peer) => !peer.local && peer.state === 'PEER_STATE_PRESENT').map(({ id }) => peerName(id));
+
 export function describePeer(peer: Peer): [Tone, string] {
   const words = text.peers.states;
+  if (connectionError.value) return ['neutral', hasRetired(peer) ? words.retired : text.unknown];
   const tone = peer.maintenanceEndTime ? 'warning' : 'bad';
   if (peer.state === 'PEER_STATE_UNREACHABLE') return [tone, words.away(peer.lastSeenTime ? secondsSince(peer.lastSeenTime) : 0)];
   if (peer.state === 'PEER_STATE_IPFS_DOWN') return [tone, words.ipfsDown];

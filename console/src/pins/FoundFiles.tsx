@@ -13,6 +13,7 @@ import { Button } from '../ui/Button';
 import { Failure } from '../ui/Failure';
 import { Card } from '../ui/layout';
 import { FileSearch } from './FileSearch';
+import { hasFoundFiles } from './filter';
 
 const FIRST_SHOWN = 5;
 
@@ -32,6 +33,12 @@ export function FoundFiles() {
 
   const { results, searched, total, phase, error } = search.state.value;
   const found = results.flatMap(({ pin, entries }) => (pin ? entries.map((entry) => ({ pin, entry })) : []));
+  useLayoutEffect(() => {
+    hasFoundFiles.value = found.length > 0;
+    return () => {
+      hasFoundFiles.value = false;
+    };
+  }, [found.length > 0]);
   const failed = results.flatMap(({ pin, error }) => (pin && error ? [pin] : []));
   const crowded = results.flatMap(({ pin, more }) => (pin && more ? [pin] : []));
   const isCut = !showsAll.value && found.length > FIRST_SHOWN;

@@ -13,7 +13,7 @@ import { Icon } from '../ui/Icon';
 import { Loading } from '../ui/Loaded';
 import { Empty, Page } from '../ui/layout';
 import { OwnUsage } from '../users/Usage';
-import { searchesFiles } from './filter';
+import { hasFoundFiles, searchesFiles } from './filter';
 import { NoPins, OnlySites } from './NoPins';
 import { PinFilters } from './PinFilters';
 import { PinTable } from './PinTable';
@@ -46,23 +46,25 @@ function PinList() {
   const { rows, next, total, omitted, oldVersions, phase, error } = list.state.value;
   const isSearch = Boolean(query.query || query.status || query.peer || query.owner);
   const added = changes.value.added - list.addedAtStart;
-  const nothing =
-    isSearch || total > omitted ? (
-      <Empty
-        icon={SearchX}
-        actions={
-          <a class="button" href={links.pins()}>
-            {text.pins.clearSearch}
-          </a>
-        }
-      >
-        {text.pins.noMatch(query.query)}
-      </Empty>
-    ) : omitted > 0 ? (
-      <OnlySites />
-    ) : (
-      <NoPins />
-    );
+  const nothing = hasFoundFiles.value ? (
+    <p class="toolbar muted">{text.pins.onlyFiles}</p>
+  ) : isSearch || total > omitted ? (
+    <Empty
+      icon={SearchX}
+      actions={
+        <a class="button" href={links.pins()}>
+          {text.pins.clearSearch}
+        </a>
+      }
+    >
+      {text.pins.noMatch(query.query)}
+      {query.query?.includes('=') && ` ${text.pins.wholeValues}`}
+    </Empty>
+  ) : omitted > 0 ? (
+    <OnlySites />
+  ) : (
+    <NoPins />
+  );
   return (
     <Page
       title={text.pins.title}

@@ -1,3 +1,4 @@
+import { signal } from '@preact/signals';
 import type { RequestOf } from '../api/client';
 import type { PinCopyState, PinStatus } from '../api/schema';
 
@@ -47,6 +48,9 @@ export const showsVersions = ({ versions, status, peer }: Record<string, string>
 
 /** Returns whether the text of the search field can be a part of a file's name, and no filter asks for certain copies. */
 export const searchesFiles = ({ query = '', status, peer }: Record<string, string>) => /^[^/]{1,255}$/.test(query) && !status && !peer;
+
+/** Whether the search for files has results, which then are the answer of a page without matching pins. */
+export const hasFoundFiles = signal(false);
 
 export function toFilter(parameters: Record<string, string>): PinFilter {
   const { query = '', status = '', peer, owner } = parameters;

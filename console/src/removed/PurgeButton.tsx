@@ -2,7 +2,7 @@ import { Trash2 } from 'lucide';
 import { hasStatus, toError } from '../api/ApiError';
 import type { Item } from '../api/batches';
 import { call } from '../api/client';
-import type { BatchPinsResponse } from '../api/schema';
+import type { BatchPinsResponse, PeerPurge } from '../api/schema';
 import { BulkDialog } from '../bulk/BulkDialog';
 import { ItemList, ItemNotice } from '../bulk/ItemList';
 import { startBulk } from '../bulk/startBulk';
@@ -14,11 +14,14 @@ import type { Removal } from './removals';
 
 const words = text.purge;
 
+const describeFailure = ({ peer, error, errorCause }: PeerPurge) =>
+  errorCause === 'PEER_UNREACHABLE' ? words.offline(peerName(peer)) : words.unconfirmed(peerName(peer), error);
+
 /** Returns the reason why the content may still be stored, or an empty text if every peer has confirmed the purge. */
 async function purge(cid: string) {
   try {
     const { peers } = await call('RemovedPinService/PurgePin', { cid });
-    const failures = peers.filter(({ error }) => error).map(({ peer, error }) => words.unconfirmed(peerName(peer), error));
+    const failures = peers.filter(({ error }) => error).map(describeFailure);
     return failures.join(' ');
   } catch (error) {
     // This pin was restored meanwhile, which must not stop the others.

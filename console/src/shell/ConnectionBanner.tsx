@@ -1,6 +1,7 @@
 import { hasStatus } from '../api/ApiError';
 import { clockWithSeconds } from '../format';
-import { connectionError, settings } from '../state/cluster';
+import { hasRetired, listOtherConsoles } from '../peers/peerState';
+import { connectionError, peerName, peers, settings } from '../state/cluster';
 import { refresh } from '../state/polling';
 import { text } from '../text';
 import { Failure } from '../ui/Failure';
@@ -9,6 +10,13 @@ import { Notice } from '../ui/Status';
 export function ConnectionBanner() {
   const error = connectionError.value;
   if (!error || hasStatus(error, 401)) return null;
+  const retired = peers.value.find(hasRetired);
+  if (retired)
+    return (
+      <Notice tone="neutral" role="alert">
+        {text.connection.retired(peerName(retired.id), listOtherConsoles())}
+      </Notice>
+    );
   if (!hasStatus(error, 0, 502, 503, 504)) return <Failure attempt={text.attempts.load} error={error} onRetry={refresh} />;
   const time = settings.value?.createTime;
   return (

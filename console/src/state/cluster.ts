@@ -56,7 +56,7 @@ async function load(cancel: AbortSignal) {
     lock();
     return location.reload();
   }
-  for (const { id, name } of next.peers) peerNames.set(id, name);
+  for (const { id, name } of next.peers) peerNames.set(id, name || (peerNames.get(id) ?? ''));
   if (next.createTime) clockOffset = Date.parse(next.createTime) - Date.now();
   batch(() => {
     settings.value = next;

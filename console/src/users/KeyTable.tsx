@@ -12,6 +12,7 @@ import { Status } from '../ui/Status';
 import { Table } from '../ui/Table';
 import { UserText } from '../ui/UserText';
 import { Time } from '../ui/values';
+import { KeyDialog } from './KeyDialog';
 import { RotateDialog } from './RotateDialog';
 
 const RevokeDialog = ({ id, label, user }: Key) => (
@@ -28,6 +29,8 @@ const RevokeDialog = ({ id, label, user }: Key) => (
 
 export const UnknownUses = ({ peers = [] }: { peers?: string[] }) =>
   peers.length > 0 ? <p class="toolbar muted">{text.keys.unknownUses(peers.map((id) => peerName(id)))}</p> : null;
+
+const isExpired = ({ expireTime }: Key) => expireTime !== undefined && secondsSince(expireTime) > 0;
 
 export function KeyTable({ keys, search }: { keys: Key[]; search?: string }) {
   const inUse = useCall('UserService/GetCaller', {}).data?.key?.id;
@@ -51,11 +54,11 @@ export function KeyTable({ keys, search }: { keys: Key[]; search?: string }) {
         { title: text.keys.lastUsed, cell: (key) => <Time isInList value={key.lastUseTime} absent={text.keys.noUse} /> },
         {
           title: text.columns.expires,
-          cell: ({ expireTime }) =>
-            expireTime && secondsSince(expireTime) > 0 ? (
+          cell: (key) =>
+            isExpired(key) ? (
               <Status tone="warning">{text.keys.expired}</Status>
             ) : (
-              <Time isInList value={expireTime} absent={text.never} />
+              <Time isInList value={key.expireTime} absent={text.never} />
             ),
         },
         {
@@ -63,7 +66,10 @@ export function KeyTable({ keys, search }: { keys: Key[]; search?: string }) {
           kind: 'actions',
           cell: (key) => (
             <>
-              {(mayManage.value || key.id === inUse) && (
+              {isExpired(key) && mayManage.value && (
+                <Button onClick={() => openDialog(<KeyDialog user={key.user} isFirst={false} />)}>{text.keys.create}</Button>
+              )}
+              {!isExpired(key) && (mayManage.value || key.id === inUse) && (
                 <Button onClick={() => openDialog(<RotateDialog old={key} isInUse={key.id === inUse} />)}>{text.keys.rotate}</Button>
               )}
               <Button onClick={() => openDialog(<RevokeDialog {...key} />)}>{text.keys.revoke}</Button>

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { hasCause } from '../api/ApiError';
 import { call } from '../api/client';
 import { peerName } from '../state/cluster';
 import { useCall } from '../state/useCall';
@@ -42,7 +43,7 @@ export function SuspendDialog({ name }: { name: string }) {
           </>
         )}
       </Loaded>
-      {(force || preview.error) && <Checkbox label={text.users.force} value={force} onChange={setForce} />}
+      {(force || hasCause(preview.error, 'PEERS_MAY_STAY_OPEN')) && <Checkbox label={text.users.force} value={force} onChange={setForce} />}
     </FormDialog>
   );
 }

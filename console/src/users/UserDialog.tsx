@@ -31,10 +31,12 @@ export function UserDialog({ user, removed }: { user?: User; removed?: User[] })
   const keepsLimits =
     role !== 'USER_ROLE_PIN' && [user?.limits?.maxPins, user?.limits?.maxBytes, user?.limits?.maxReplication].some(Number);
   const shown: Limit[] = role === 'USER_ROLE_PIN' ? LIMITS : ['maxRequestsPerSecond'];
+  const toAmount = (limit: Limit) => Math.round(Number(form.values[limit]) * UNITS[limit]);
+  // The API takes 0 for no limit.
+  const hasZero = shown.some((limit) => form.values[limit] !== '' && toAmount(limit) === 0);
 
   async function save() {
     const edited = shown.filter((limit) => form.isChanged(limit));
-    const toAmount = (limit: Limit) => Math.round(Number(form.values[limit]) * UNITS[limit]);
     const limits = Object.fromEntries(edited.map((limit) => [limit, `${toAmount(limit)}${limit === 'fetchTimeout' ? 's' : ''}`]));
     if (!user) await call('UserService/CreateUser', { name: name.trim(), role, limits, adoptPins });
     else if (form.isChanged('role', ...edited)) await call('UserService/UpdateUser', { name, role: form.changes.role, limits });
@@ -45,7 +47,7 @@ export function UserDialog({ user, removed }: { user?: User; removed?: User[] })
       title={user ? text.users.editTitle(user.name) : text.users.create}
       attempt={text.attempts.save}
       confirm={text.save}
-      isBlocked={namesake !== undefined && !adoptPins}
+      isBlocked={hasZero || (namesake !== undefined && !adoptPins)}
       action={save}
     >
       {!user && <TextField required label={text.columns.name} value={name} onChange={setName} />}
@@ -75,6 +77,11 @@ export function UserDialog({ user, removed }: { user?: User; removed?: User[] })
           />
         ))}
       </div>
+      {hasZero && (
+        <Notice tone="warning" role="alert">
+          {text.users.zeroLimit}
+        </Notice>
+      )}
     </FormDialog>
   );
 }

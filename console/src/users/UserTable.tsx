@@ -3,6 +3,7 @@ import type { User } from '../api/schema';
 import { bytes, number } from '../format';
 import { links } from '../links';
 import { mayManage } from '../state/cluster';
+import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { ActionButton } from '../ui/ActionButton';
 import { Button } from '../ui/Button';
@@ -21,8 +22,13 @@ const isRemoved = (user: User) => user.role === 'USER_ROLE_UNSPECIFIED';
 const ownsPins = (user: User) => user.role === 'USER_ROLE_PIN' || user.usedPins !== '0';
 
 export function UserTable({ users, isFirstKey }: { users: User[]; isFirstKey: boolean }) {
+  // A site keeps its owner when that user gets another role or is removed.
+  const sites = useCall('SiteService/ListSites', mayManage.value && users.some((user) => !ownsPins(user)) && {}, 60_000).data?.sites;
+  const ownsSite = (user: User) => sites?.some((site) => site.owner === user.name);
   const handOver = (user: User) =>
-    ownsPins(user) && <Button onClick={() => openDialog(<HandoverDialog giver={user.name} />)}>{text.handover.start}</Button>;
+    (ownsPins(user) || isRemoved(user) || ownsSite(user)) && (
+      <Button onClick={() => openDialog(<HandoverDialog giver={user.name} />)}>{text.handover.start}</Button>
+    );
   const actions = (user: User) => (
     <>
       <Button onClick={() => openDialog(<KeyDialog user={user.name} isFirst={isFirstKey} />)}>{text.keys.create}</Button>

@@ -22,7 +22,9 @@ export function UsersPage() {
   const [{ name = '' }, setQuery] = useUrlQuery();
   const users = useCall('UserService/ListUsers', {}, 15_000);
   const keys = useCall('UserService/ListKeys', {}, 15_000);
-  const matches = (user: string) => user.toLowerCase().includes(name.trim().toLowerCase());
+  // The names of users have no accents, but a search for them may.
+  const typed = name.trim().normalize('NFD').replace(/\p{M}/gu, '').toLowerCase();
+  const matches = (user: string) => user.toLowerCase().includes(typed);
   const all = [...(users.data?.users ?? []), ...(users.data?.removedUsers ?? [])];
   const found = all.filter((user) => matches(user.name));
   const isEmpty = all.length === 0;
