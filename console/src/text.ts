@@ -140,7 +140,8 @@ export const text = {
       LAST_ADMIN_KEY: () => 'No administrator would have a key that never expires. First create one with New key under Users.',
       MAJORITY_AT_RISK: ({ needed, members, left, down, maintenance, removal }) =>
         [
-          `The cluster would refuse all changes, because they need ${needed} of the ${members} ${removal ? 'remaining ' : ''}peers, and ${left} would be left.`,
+          'The cluster would refuse all changes, because',
+          `they need ${needed} of the ${members} ${removal ? 'remaining ' : ''}peers, and ${left} would be left.`,
           down && `First start ${list(down.split(','))}, or choose Remove peer under Peers for a machine that is gone for good.`,
           maintenance && `${are(maintenance, 'in maintenance')}, and may stop at any time. First choose End maintenance.`,
           needed === members && !removal && 'Add a machine first. If this peer is to leave for good, choose Drain and then Finish.',
@@ -148,7 +149,8 @@ export const text = {
           .filter(Boolean)
           .join(' '),
       RELAY_NEEDED: () =>
-        'The cluster would refuse all changes, because the other peers reach each other only through this one. Forward the port 9096 to one of them.',
+        'The cluster would refuse all changes, because the other peers reach each other only through this one. ' +
+        'Forward the port 9096 to one of them.',
       UPLOAD_UNREPORTED: ({ sender }) =>
         `It may have the only copy of an upload that ${sender} has not reported. Start ${sender}, or drain it if it is gone for good.`,
       PEER_LAGS: ({ lagging }) => `${lagging} may have pins that are not known here yet. Check again in a minute.`,
@@ -986,22 +988,21 @@ export const text = {
       names.length > 0 && named`, such as ${list(names)}`,
       '.',
     ],
-    tooFew: (needed: number, available: number, hasObstacles: boolean) =>
-      `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it.${
-        available > 0 ? ` Choose fewer copies${hasObstacles ? '' : ', or add a machine'}.` : ''
-      }`,
-    obstacle: (obstacle: string, peers: string[]) => {
-      const state = (
-        {
-          PEER_OBSTACLE_OFFLINE: 'offline',
-          PEER_OBSTACLE_IPFS_DOWN: 'without a running IPFS daemon',
-          PEER_OBSTACLE_DRAINING: 'being drained',
-          PEER_OBSTACLE_MAINTENANCE: 'in maintenance',
-          PEER_OBSTACLE_FULL: `full. ${FREE_CAPACITY.slice(0, -1)}`,
-        } as Names
-      )[obstacle];
-      return rich` ${are(peers.join() || 'A peer', state ?? 'excluded from new copies')}.`;
-    },
+    tooFew: (needed: number, available: number) =>
+      `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it.${available > 0 ? ' Choose fewer copies.' : ''}`,
+    obstacle: (obstacle: string, peers: string[]) =>
+      are(
+        peers.join() || 'A peer',
+        (
+          {
+            PEER_OBSTACLE_OFFLINE: 'offline.',
+            PEER_OBSTACLE_IPFS_DOWN: 'without a running IPFS daemon.',
+            PEER_OBSTACLE_DRAINING: 'being drained.',
+            PEER_OBSTACLE_MAINTENANCE: 'in maintenance.',
+            PEER_OBSTACLE_FULL: `full. ${FREE_CAPACITY}`,
+          } as Names
+        )[obstacle] ?? 'excluded from new copies.',
+      ),
     ruleNeedsCopies: 'A pin with a rule cannot be on all peers. Choose "Custom…" under Copies.',
     tooFewForRule: (needed: number, available: number) =>
       `This pin needs ${counted(needed, 'peer')}, but only ${available} can store it under this rule. Change the copies or the rule.`,

@@ -24,7 +24,7 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         var key = await fixture.Peer.CreateUserAsync("alice", "pin", new { maxPins = 100, maxBytes = 20_000_000_000 });
         var readerKey = await fixture.Peer.CreateUserAsync("rita", "read");
         await Tab.ShowAsync("");
-        await Tab.SeeAsync("Some pins have only one copy");
+        await Tab.SeeAsync("1 pin has only one copy");
         await VisitAsync("healthy", "", "/pins", $"/pins/{cid}");
         await OpenDialogAsync("Share", "Close");
         await VisitContentAsync();

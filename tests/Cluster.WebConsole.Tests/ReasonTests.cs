@@ -69,14 +69,17 @@ public sealed class ReasonTests(BrowserFixture browser)
         await DrainAsync(cluster, tab);
 
         await WaitForEventAsync(cluster.Members[0], "peer.maintenance_ended");
+        await WaitForEventAsync(cluster.Members[0], "peer.removed");
         await tab.NavigateAsync("Activity");
         await tab.SeeAsync("flyer expired");
         await Expect(tab.Row("Unpinned flyer")).ToHaveCountAsync(0);
         await tab.SeeAsync("Peer peer2 went into maintenance until");
         await tab.SeeAsync("The maintenance of peer2 ended");
+        await tab.SeeAsync("Peer peer2 left the cluster");
+        await Expect(tab.Row("went offline")).ToHaveCountAsync(0);
         await Expect(tab.Row("The repair ended").Locator(".warning")).ToContainTextAsync("1 pin still lacks a copy");
         _faults.AddRange(await tab.AuditLooksAsync("events"));
-        await tab.TypeAsync("Search by name", "LEDG");
+        await tab.TypeAsync("Search by name or CID", "LEDG");
         await Expect(tab.Page.Locator("tbody p"))
             .ToHaveTextAsync(["Moved ledger off peer2", "Started to move ledger from peer2 to peer1", "Pinned ledger"]);
         Assert.Empty(_faults);
@@ -165,7 +168,7 @@ public sealed class ReasonTests(BrowserFixture browser)
         await tab.ConfirmAsync("Cancel");
 
         await cluster.Peer.CallAsync("JobService/StartRepair", new { });
-        await cluster.Peer.WaitAsync("EventService/ListEvents", new { types = (string[])["job"] }, page =>
+        await cluster.Peer.WaitAsync("EventService/ListEvents", new { types = (string[])["job.ended"] }, page =>
             page["events"]!.AsArray().Any(each => (string?)each!["job"] == "repair"));
         await cluster.Peer.UnpinAsync(cid);
         await cluster.Members[1].SetStorageMaxAsync("10GB");

@@ -4,6 +4,7 @@ import { text } from '../text';
 import { Status } from '../ui/Status';
 import { UserText } from '../ui/UserText';
 import { type Draft, toPlanRequest } from './draft';
+import { describeShortage } from './transfer';
 
 /** Says where a pin with these options would go, or why it would be rejected. */
 export function Plan({ draft, uploadSize }: { draft: Draft; uploadSize?: number }) {
@@ -23,13 +24,7 @@ export function Plan({ draft, uploadSize }: { draft: Draft; uploadSize?: number 
   if (!data.possible)
     return (
       <Status tone="bad">
-        {(hasRule ? text.add.tooFewForRule : text.add.tooFew)(data.needed, data.available, data.obstacles.length > 0)}
-        {data.obstacles.map(({ obstacle, peers }) =>
-          text.add.obstacle(
-            obstacle,
-            peers.map(({ id, name }) => peerName(id, name)),
-          ),
-        )}
+        <UserText>{describeShortage(data, hasRule)}</UserText>
       </Status>
     );
   if (data.onlyIfRepeated) return <Status tone="warning">{text.add.onlyIfRepeated}</Status>;

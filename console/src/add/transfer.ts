@@ -2,16 +2,28 @@ import { hasCause } from '../api/ApiError';
 import { postFiles } from '../api/add';
 import { call, repeatIfRateLimited } from '../api/client';
 import { type Destination, sendResumable } from '../api/resumable';
-import type { PlanPinRequest } from '../api/schema';
+import type { PlanPinRequest, PlanPinResponse } from '../api/schema';
+import { peerName } from '../state/cluster';
 import { text } from '../text';
 import type { Control, Progress } from '../work/work';
 import { type Entry, totalBytes } from './files';
 import { toMultipart } from './multipart';
 
+/** Says why too few peers can take a pin. The advice follows the state of those that cannot. */
+export function describeShortage({ needed, available, obstacles }: PlanPinResponse, hasRule: boolean) {
+  const states = obstacles.map(({ obstacle, peers }) =>
+    text.add.obstacle(
+      obstacle,
+      peers.map(({ id, name }) => peerName(id, name)),
+    ),
+  );
+  return [(hasRule ? text.add.tooFewForRule : text.add.tooFew)(needed, available), ...states].join(' ');
+}
+
 /** Has the peer refuse now what it would refuse in any case. A browser sees the response to an upload only after its last byte. */
 export async function checkUpload(placement: Partial<PlanPinRequest>, size: number, signal?: AbortSignal) {
   const plan = await call('OverviewService/PlanPin', { ...placement, uploadBytes: String(size) }, signal);
-  if (!plan.possible) throw new Error(text.add.tooFew(plan.needed, plan.available));
+  if (!plan.possible) throw new Error(describeShortage(plan, Boolean(placement.only || placement.onePer)));
   return plan;
 }
 

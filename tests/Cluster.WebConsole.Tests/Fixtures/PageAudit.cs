@@ -1,6 +1,6 @@
 namespace Cluster.WebConsole.Tests.Fixtures;
 
-/// <summary>Checks what a tab shows with axe, and for content that does not fit its width.</summary>
+/// <summary>Checks what a tab shows with axe, for content that does not fit its width, and for small buttons on a phone.</summary>
 internal static class PageAudit
 {
     private const string FindFaults = """
@@ -8,7 +8,9 @@ internal static class PageAudit
             const rules = { 'target-size': { enabled: true } };
             const { violations } = await axe.run({ resultTypes: ['violations'], preload: false, rules });
             const wide = [...document.querySelectorAll('html, dialog, .card')].filter((box) => box.scrollWidth > box.clientWidth + 1);
+            const buttons = innerWidth < 768 ? [...document.querySelectorAll('button, .button')] : [];
             return [
+                ...buttons.filter(({ offsetHeight: h }) => h > 0 && h < 44).map((button) => `too low for a finger: ${button.outerHTML}`),
                 ...violations.map(({ id, nodes: [node] }) => `${id}: ${node.html} ${node.failureSummary}`),
                 ...wide.map((box) => `too wide: ${box.outerHTML.slice(0, 100)}`),
                 ...[...document.images].filter((image) => image.complete && !image.naturalWidth).map(({ src }) => `broken: ${src}`),

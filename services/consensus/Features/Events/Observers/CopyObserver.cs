@@ -205,9 +205,9 @@ internal sealed class CopyObserver(
 
         ValueTask<bool> VisitAsync(PinCensus pin)
         {
-            // A pin that is not counted as new yet has lost nothing.
+            // A pin that is not counted as new yet has lost nothing, and neither has one from before the readers that never had a copy.
             if (ReadRow(pin.Pin.Cid).Phase == CopyPhase.Replicated && _state.LastChangeOf(pin.Pin.Cid) <= _countedSequence)
-                Advance(pin, CopyRow.Replicated, CopyRow.Replicated, batch, events);
+                Advance(pin, CopyRow.Replicated, pin.NeverHadCopy ? new(CopyPhase.Waiting, []) : CopyRow.Replicated, batch, events);
             if (batch.Count >= CopyLimits.MaxCids)
                 Commit(batch, events);
             return new(true);
