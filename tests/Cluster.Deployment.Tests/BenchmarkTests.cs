@@ -30,6 +30,7 @@ public sealed class BenchmarkTests(ITestOutputHelper output)
         ["resumable"] = "bench/resumable 2 1",
         ["unpins"] = "PINS=100 bench/unpins \"$CLUSTER_OUT\"{,}",
         ["users"] = "REQUESTS=1000 bench/users",
+        ["whole"] = "bench/whole \"$CLUSTER_OUT\" docs 4",
         ["Cluster.Benchmarks"] = "dotnet bench/Cluster.Benchmarks/bin/Release/net11.0/Cluster.Benchmarks.dll",
         ["Libp2p.Benchmarks"] = "dotnet bench/Libp2p.Benchmarks/bin/Release/net11.0/Libp2p.Benchmarks.dll 0.2",
     };
