@@ -50,7 +50,7 @@ internal static class ConnectorRegistration
         service.Services.AddSingleton(parts =>
             new BlockTable(Path.Combine(service.Context.Folder, BlockTable.FolderName), parts.GetRequiredService<TimeProvider>(), logger));
         service.Services.AddSingleton(parts =>
-            new BlockIndex(parts.GetRequiredService<KuboClient>(), parts.GetRequiredService<BlockTable>()));
+            new BlockIndex(parts.GetRequiredService<IBlockStore>(), parts.GetRequiredService<BlockTable>()));
         service.Services.AddSingleton<FetchGate>();
         service.Services.AddSingleton(parts =>
             new UploadRecords(Path.Combine(service.Context.Folder, "uploads"), parts.GetRequiredService<TimeProvider>(), logger));

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cluster.Connector.Blocks;
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Clients;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
@@ -74,8 +75,8 @@ internal static class HealingRegistration
         service.Services.AddSingleton(new DownloadTurns(Math.Max(4, 2 * Environment.ProcessorCount), TimeProvider.System));
         service.Services.AddSingleton(parts => ActivatorUtilities.CreateInstance<HashedBlockSource>(parts, logger));
         service.Services.AddSingleton<HashedFileReader>();
-        service.Services.AddSingleton(parts => new PathReader(parts.GetRequiredService<IBlockRepository>(), logger));
-        service.Services.AddSingleton(parts => ActivatorUtilities.CreateInstance<StoredBlockReader>(parts, logger));
+        service.Services.AddSingleton(parts => new PathReader(parts.GetRequiredService<IBlockStore>(), logger));
+        service.Services.AddSingleton<StoredBlockReader>();
         service.MapGrpc<StoredBlockApiService>();
     }
 }

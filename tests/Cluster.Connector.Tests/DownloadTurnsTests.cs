@@ -11,7 +11,7 @@ public sealed class DownloadTurnsTests
     {
         var (turns, film, order) = (new DownloadTurns(1, _time), new DownloadTurns.Download(), new List<string>());
         var block = new TaskCompletionSource<string>();
-        List<Task<string>> reads = [turns.RunAsync(film, () => block.Task, default), ReadAsync(film, "film"), ReadAsync(film, "film")];
+        List<Task> reads = [turns.RunAsync(film, () => block.Task, default), ReadAsync(film, "film"), ReadAsync(film, "film")];
         _time.Advance(TimeSpan.FromMilliseconds(5));
         reads.Add(ReadAsync(new(), "note"));
         Assert.Empty(order);
@@ -21,7 +21,7 @@ public sealed class DownloadTurnsTests
 
         Assert.Equal(["note", "film", "film"], order);
 
-        Task<string> ReadAsync(DownloadTurns.Download download, string name) => turns.RunAsync(download, () =>
+        Task ReadAsync(DownloadTurns.Download download, string name) => turns.RunAsync(download, () =>
         {
             order.Add(name);
             return Task.FromResult(name);
@@ -43,6 +43,6 @@ public sealed class DownloadTurnsTests
         block.SetException(new IOException());
 
         await Assert.ThrowsAsync<IOException>(() => failing);
-        Assert.Equal(2, await last);
+        await last;
     }
 }

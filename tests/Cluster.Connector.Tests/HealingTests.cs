@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Cluster.Connector.Blocks;
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Reading;
@@ -283,24 +284,6 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
         }
     }
 
-    [Fact]
-    public void Concurrent_scrubs_share_one_rate_and_save_none_up()
-    {
-        var timeProvider = new FakeTimeProvider();
-        var throttle = new ScrubThrottle(1000, timeProvider);
-        timeProvider.Advance(TimeSpan.FromHours(1));
-        var first = throttle.WaitAsync(1000, default);
-        var second = throttle.WaitAsync(1000, default);
-        timeProvider.Advance(TimeSpan.FromSeconds(1));
-        Assert.Equal((true, false), (first.IsCompleted, second.IsCompleted));
-        timeProvider.Advance(TimeSpan.FromSeconds(1));
-        Assert.True(second.IsCompleted);
-    }
-
-    [Fact]
-    public void A_small_block_costs_a_scrub_as_much_as_a_seek() =>
-        Assert.Equal((250_000, 1 << 20), (ScrubThrottle.GetCost(10), ScrubThrottle.GetCost(1 << 20)));
-
     private static byte[] EncodeCborLink(Cid link) => [0xd8, 42, 0x58, 37, 0, .. link.Bytes];
 
     private void Start(bool unpinDisabled = false)
@@ -383,7 +366,7 @@ public sealed class HealingTests(IpfsDaemonFixture ipfs) : IClassFixture<IpfsDae
 
         async Task<IEnumerable<Cid>> ListAsync()
         {
-            using var lister = new BlockLister(_kubo, _parts.Blocks.Table);
+            using var lister = new BlockLister(_kubo, new ApiBlockStore(_kubo, "a test"), _parts.Blocks.Table);
             return (await lister.ListAsync(blocks[0], linksOnlyLeaves: false, default).ToListAsync()).SelectMany(page => page);
         }
     }

@@ -1,4 +1,5 @@
 using Cluster.Connector.Blocks;
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Reading;
 using Cluster.Contracts.V1;
 using Ipld;
@@ -34,9 +35,9 @@ public sealed class LongDigestTests
         Assert.Equal(4, await peer.Client.FetchDagAsync(root.Cid, default).CountAsync());
 
         List<Cid> exported = [];
-        await BlockExport.RunAsync(
-            peer.Client, [first.Cid, Long.Cid, last.Cid], block => Task.Run(() => exported.Add(block.Cid)), NullLogger.Instance, default);
-        Assert.True(exported.Skip(1).ToHashSet().SetEquals([first.Cid, last.Cid]));
+        Cid[] many = [first.Cid, .. Enumerable.Repeat(Long.Cid, 100), last.Cid];
+        await new ApiBlockStore(peer.Client, "a test").ReadTogetherAsync(many, block => Task.Run(() => exported.Add(block.Cid)), default);
+        Assert.True(exported.ToHashSet().SetEquals([first.Cid, last.Cid]));
 
         if (!await peer.Client.ExportsSafelyAsync(default))
             Assert.False(await peer.Client.TryReadCarAsync(root.Cid, _ => Task.CompletedTask, default));

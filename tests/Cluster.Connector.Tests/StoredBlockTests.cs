@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Text;
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Healing;
 using Cluster.Connector.Reading;
 using Cluster.Connector.Space;
@@ -30,7 +31,7 @@ public sealed class StoredBlockTests
         await kubo.PutBlocksAsync(stored.SkipLast(1).ToAsyncEnumerable()).CountAsync();
 
         Assert.Equal(stored.Select(Format), await ReadAsync(kubo, stored));
-        Assert.Equal(4, requests.BlockReads);
+        Assert.Equal(2, requests.BlockReads);
         var withGap = await ReadAsync(kubo, [.. stored[..40], Leaves[0], .. stored[40..]]);
         Assert.Equal([.. stored[..40].Select(Format), "lacks it", .. stored[40..].Select(Format)], withGap);
     }
@@ -50,7 +51,11 @@ public sealed class StoredBlockTests
         using var unused = PortReservation.Take();
         using var consensus = Grpc.Net.Client.GrpcChannel.ForAddress($"http://127.0.0.1:{unused.First}");
         var source = new HashedBlockSource(
-            kubo, new(consensus.CreateCallInvoker(), TimeProvider.System), new(4, TimeProvider.System), NullLogger.Instance);
+            kubo,
+            new ApiBlockStore(kubo, "a test"),
+            new(consensus.CreateCallInvoker(), TimeProvider.System),
+            new(4, TimeProvider.System),
+            NullLogger.Instance);
 
         var listed = await ListAsync();
 
@@ -81,7 +86,7 @@ public sealed class StoredBlockTests
         foreach (var path in (string[])["001/000", "002", "absent", "000/000/below"])
             request.Paths.Add(new ReadPathsRequest.Types.Path { Names = { path.Split('/').Select(ByteString.CopyFromUtf8) } });
 
-        var response = await new PathReader(CreateRepository(kubo), NullLogger.Instance).ReadAsync(request, default);
+        var response = await new PathReader(new ApiBlockStore(kubo, "a test"), NullLogger.Instance).ReadAsync(request, default);
 
         Assert.Equal([root.Cid, open.Cid, Leaves[0].Cid], response.Blocks.Select(block => block.Cid.ToCid()));
     }
@@ -139,7 +144,8 @@ public sealed class StoredBlockTests
         var request = new StoredBlocksRequest { Bulk = true, Expected = expected };
         request.Cids.Add(blocks.Select(block => block.Cid.ToByteString()));
         var results = new SortedList<int, string>();
-        await new StoredBlockReader(kubo, CreateRepository(kubo), store, NullLogger.Instance).ReadAsync(request, AddAsync, default);
+        var blockStore = new ApiBlockStore(kubo, "a test");
+        await new StoredBlockReader(kubo, blockStore, CreateRepository(kubo), store).ReadAsync(request, AddAsync, default);
         return [.. results.Values];
 
         Task AddAsync(StoredBlocks message)

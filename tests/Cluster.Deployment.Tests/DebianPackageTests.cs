@@ -75,7 +75,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
 
         const string Service = "ipfs-cluster-service --config /var/lib/ipfs-cluster";
         Assert.Contains("IPFS network: private", await RunAsync(Service + " invite 2>&1"));
-        Assert.Matches("^Can others fetch\\? Private: .*\nno problems\n$", await RunAsync(Service + " doctor"));
+        Assert.Matches("^Blocks are .*\nCan others fetch\\? Private: .*\nno problems\n$", await RunAsync(Service + " doctor"));
         Assert.Empty(await RunAsync("find /var/lib/ipfs-cluster ! -user ipfs-cluster"));
         Assert.Equal("success\n", await RunAsync("systemctl stop ipfs-cluster && systemctl show -P Result ipfs-cluster"));
         Assert.Equal("kept\n", await RunAsync($"systemctl start ipfs-cluster && curl -sS http://127.0.0.1:9098/ipfs/{cid}"));

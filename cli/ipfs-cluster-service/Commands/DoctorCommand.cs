@@ -50,12 +50,14 @@ internal static class DoctorCommand
         var kubo = repository.Exists ? repository.ReadConfiguration() : null;
         List<Finding> findings;
         string? publicVerdict = null;
+        string? blockAccess = null;
         try
         {
             using var peer = await RunningPeer.FindAsync(invocation, context, "checking the peer", cancellationToken);
             var memory = Hosting.Lifetime.MemoryBudget.Measure(configuration.Machine);
             var diagnosis = new PeerDiagnosis(peer.Channels.For(ServiceName.Consensus), peer.Channels.For(ServiceName.Connector), memory);
             findings = await diagnosis.RunAsync(id => id == kubo?.PeerId ? repository : null, cancellationToken);
+            blockAccess = diagnosis.BlockAccess;
             (publicVerdict, var notes) = await PublicAccessDiagnosis.RunAsync(peer.Channels.For(ServiceName.Consensus), cancellationToken);
             findings.AddRange(notes);
         }
@@ -78,6 +80,8 @@ internal static class DoctorCommand
                 $"{(finding.IsNote ? "note" : "problem")} [{finding.Topic}] {description}\n  cure: {finding.Cure}\n");
         }
 
+        if (blockAccess is not null)
+            await invocation.Output.PrintAsync($"{blockAccess}\n");
         if (publicVerdict is not null)
             await invocation.Output.PrintAsync($"Can others fetch? {publicVerdict}\n");
         var problems = findings.Count(static finding => !finding.IsNote);

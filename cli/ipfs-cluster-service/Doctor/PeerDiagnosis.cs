@@ -22,6 +22,9 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
 
     public static string GetReason(RpcException error) => error.Status.Detail is { Length: > 0 } text ? text : "no response in time";
 
+    /// <summary>Says how the peer reaches its blocks; null until <see cref="RunAsync"/> has found that out.</summary>
+    public string? BlockAccess { get; private set; }
+
     /// <summary>Runs all checks. One that fails is a finding, and the others still run.</summary>
     /// <param name="findRepository">Returns the repository of the IPFS daemon with an ID; null unless the peer runs it.</param>
     /// <param name="cancellationToken">Cancels the checks.</param>
@@ -44,6 +47,7 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
             ("swarm", CheckSwarmAsync(ipfs.Id, cancellationToken)),
             ("storage", CheckStorageAsync(repository, cancellationToken)),
             ("sync", CheckSyncAsync(repository, cancellationToken)),
+            ("blocks", CheckBlockAccessAsync(cancellationToken)),
             ("memory", CheckMemoryAsync(repository, cancellationToken)),
         ];
         foreach (var (topic, check) in checks)
@@ -91,6 +95,13 @@ internal sealed class PeerDiagnosis(CallInvoker consensus, CallInvoker connector
         var bootstrap = await _connector.ConfigKeyAsync(new() { Path = "Bootstrap" }, Limit(cancellationToken));
         var provide = await ReadSectionAsync("Provide", cancellationToken);
         return VersionDiagnosis.Check(agent, KuboTraits.HasPublicBootstrap(bootstrap.Json), provide);
+    }
+
+    private async Task<Finding?[]> CheckBlockAccessAsync(CancellationToken cancellationToken)
+    {
+        var client = new StoredBlockService.StoredBlockServiceClient(connector);
+        BlockAccess = StorageDiagnosis.DescribeBlockAccess(await client.DescribeBlockAccessAsync(new(), Limit(cancellationToken)));
+        return [];
     }
 
     private async Task<Finding?[]> CheckMemoryAsync(KuboRepository? repository, CancellationToken cancellationToken) =>

@@ -37,6 +37,17 @@ internal static class StorageDiagnosis
         "check its bytes with \"df\" and its inodes with \"df -i\", then free space, enlarge the disk or add a peer",
         isNote: used < max / 10 * 9);
 
+    /// <summary>Says which work uses the files of the blocks, and why the rest goes through the API of the IPFS daemon.</summary>
+    public static string DescribeBlockAccess(DescribeBlockAccessResponse access)
+    {
+        (string Work, string Obstacle)[] works =
+            [("hashed", access.HashingObstacle), ("read", access.ReadingObstacle), ("written", access.WritingObstacle)];
+        var parts = works.GroupBy(static each => each.Obstacle, static each => each.Work).Select(static group =>
+            (group.Count() > 1 ? $"{string.Join(", ", group.SkipLast(1))} and {group.Last()}" : group.First())
+            + (group.Key.Length == 0 ? " in their files" : $" through the API of the IPFS daemon, because {group.Key}"));
+        return $"Blocks are {string.Join("; they are ", parts)}.";
+    }
+
     private static string Format(ulong bytes) =>
         bytes >= KuboDefault ? Invariant($"{bytes / 1_000_000_000}GB") : Invariant($"{bytes / 1_000_000}MB");
 }

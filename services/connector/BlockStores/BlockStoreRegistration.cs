@@ -14,13 +14,22 @@ internal static class BlockStoreRegistration
     private static IBlockStore Create(ServiceBuilder service, IServiceProvider parts)
     {
         var kubo = parts.GetRequiredService<KuboClient>();
-        if (service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) is not { Length: > 0 })
-            return new ApiBlockStore(kubo, "the peer does not run its IPFS daemon");
-        if (parts.GetService<BlockFolder>() is not { } folder)
-            return new ApiBlockStore(kubo, "Kubo does not keep its blocks in a flatfs");
-        if (service.Configuration.Kubo.BlockAccess != KuboSection.FileAccess)
-            return new ApiBlockStore(kubo, "kubo.block_access is api");
+        var timeProvider = parts.GetRequiredService<TimeProvider>();
         var logger = service.Logger(ConnectorLog.Facility);
-        return new FileBlockStore(folder, new(kubo, reason: ""), parts.GetRequiredService<TimeProvider>(), logger);
+        if (service.Context.Options.Variable(ServiceOptions.IpfsNetworkVariable) is not { Length: > 0 })
+            return UseApi("the peer does not run its IPFS daemon");
+        if (parts.GetService<BlockFolder>() is not { } folder)
+            return UseApi("Kubo does not keep its blocks in a flatfs");
+        if (service.Configuration.Kubo.BlockAccess != KuboSection.FileAccess)
+            return UseApi("kubo.block_access is api");
+        if (!OperatingSystem.IsLinux())
+            return UseApi("the peer opens the files of blocks only on Linux");
+        var denylistFolders = service.Context.Options.Variable(ServiceOptions.DenylistFoldersVariable) ?? "";
+        return new FileBlockStore(folder, UseApi(reason: ""), timeProvider, logger)
+        {
+            Denylists = new(denylistFolders.Split('\n', StringSplitOptions.RemoveEmptyEntries), timeProvider),
+        };
+
+        ApiBlockStore UseApi(string reason) => new(kubo, reason) { Logger = logger };
     }
 }

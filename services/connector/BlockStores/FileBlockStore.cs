@@ -12,5 +12,5 @@ internal sealed partial class FileBlockStore(BlockFolder folder, ApiBlockStore a
     private readonly ILogger _logger = logger;
 
     public ValueTask<DescribeBlockAccessResponse> DescribeAsync(CancellationToken cancellationToken) =>
-        new(new DescribeBlockAccessResponse());
+        new(new DescribeBlockAccessResponse { ReadingObstacle = Denylists.FindObstacle() ?? "" });
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Ipld;
 using KuboRpc;
 
@@ -20,14 +21,22 @@ public sealed class BlockIndex(IBlockHasher store, BlockTable table)
         table.Find(cid) is { } known ? new(known) : ReadAsync(cid, cancellationToken);
 
     /// <summary>Reads a block whether it has a row or not, and makes one. Returns null if the block is missing or corrupt.</summary>
-    public async ValueTask<BlockFacts?> ReadAsync(Cid cid, CancellationToken cancellationToken)
+    public async ValueTask<BlockFacts?> ReadAsync(Cid cid, CancellationToken cancellationToken) =>
+        Record(cid, await store.HashBlockAsync(cid, cancellationToken));
+
+    /// <summary>Does the same for many blocks, in their order.</summary>
+    public async IAsyncEnumerable<(Cid Cid, BlockFacts? Facts)> ReadManyAsync(
+        List<Cid> cids, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        if (await store.HashBlockAsync(cid, cancellationToken) is not { State: LocalBlockState.Read } block)
-            return null;
-        var facts = new BlockFacts(block.Size, block.Links ?? [], IsDecoded: block.Links is not null);
-        if (facts.IsDecoded && !IsInline(cid))
-            table.TryPut(cid, facts);
-        return facts;
+        for (var next = 0; next < cids.Count;)
+        {
+            var batch = cids.GetRange(next, Math.Min(store.MaxHashedTogether, cids.Count - next));
+            foreach (var (cid, block) in batch.Zip(await store.HashBlocksAsync(batch, fromDisk: false, cancellationToken)))
+            {
+                next++;
+                yield return (cid, Record(cid, block));
+            }
+        }
     }
 
     /// <summary>Returns the size of the distinct blocks of a DAG; null if the facts of one of them cannot be had.</summary>
@@ -59,6 +68,19 @@ public sealed class BlockIndex(IBlockHasher store, BlockTable table)
         while (_reads.GetOrAdd(cid, turn.Ended.Task) is var running && running != turn.Ended.Task)
             await running.WaitAsync(cancellationToken);
         return turn;
+    }
+
+    /// <summary>Does the same without waiting. Returns null if the block is busy.</summary>
+    internal IDisposable? TryLock(Cid cid) => new Turn(this, cid) is var turn && _reads.TryAdd(cid, turn.Ended.Task) ? turn : null;
+
+    private BlockFacts? Record(Cid cid, HashedBlock block)
+    {
+        if (block.State != LocalBlockState.Read)
+            return null;
+        var facts = new BlockFacts(block.Size, block.Links ?? [], IsDecoded: block.Links is not null);
+        if (facts.IsDecoded && !IsInline(cid))
+            table.TryPut(cid, facts);
+        return facts;
     }
 
     private sealed class Turn(BlockIndex index, Cid cid) : IDisposable

@@ -16,6 +16,12 @@ public sealed partial class HashCheck
 
     private readonly Dictionary<ulong, bool> _isHeld = [];
 
+    /// <summary>The blocks that were read ahead. Counting may wait for the throttle, so it is done when none is locked.</summary>
+    private readonly Queue<HashedBlock> _uncounted = new();
+
+    /// <summary>The number of links that the next read looks ahead. It follows what the store has lately managed in one batch.</summary>
+    private int _lookAhead = 8;
+
     /// <summary>Returns the mark of a block or of its subtree if it counts, and notes that this copy now holds those blocks too.</summary>
     private async ValueTask<HashMark?> AcceptAsync(Cid cid, BlockRow row, bool isTree, CancellationToken cancellationToken)
     {
@@ -85,16 +91,48 @@ public sealed partial class HashCheck
         return _isHeld[copy] = await IsHeldAsync(copy, cancellationToken);
     }
 
-    /// <summary>Reads a block, and stores its mark or its damage. A damaged block has no mark.</summary>
-    private async Task<(HashedBlock Block, HashMark? Mark)> ReadAsync(Cid cid, CancellationToken cancellationToken)
+    /// <summary>
+    /// Reads a block, and stores its mark or its damage. A damaged block has no mark. Some of the blocks that follow it in the walk may be
+    /// hashed in the same batch, and the walk then finds their marks. It reads a damaged one again by itself.
+    /// </summary>
+    private async Task<(HashedBlock Block, HashMark? Mark)> ReadAsync(
+        Cid cid, IEnumerable<Cid> following, CancellationToken cancellationToken)
     {
-        var startedAt = _table.ReadClock();
-        var block = await _index.Store.HashBlockAsync(cid, cancellationToken);
-        if (block.State == LocalBlockState.Read)
-            return (block, Record(cid, block, startedAt));
-        _table.NoteDamage(cid.Multihash, isOfCopy: _terms is not null);
-        return (block, null);
+        List<Cid> batch = [cid];
+        List<IDisposable> locks = [];
+        try
+        {
+            foreach (var next in following.Take(_isStored ? Math.Min(_lookAhead, _index.Store.MaxHashedTogether - 1) : 0))
+            {
+                if (BlockIndex.IsInline(next) || _index.TryLock(next) is not { } turn)
+                    continue;
+                locks.Add(turn);
+                if (!_finished.ContainsKey(next) && !await HasHashAsync(next, cancellationToken))
+                    batch.Add(next);
+            }
+
+            var startedAt = _table.ReadClock();
+            var blocks = await _index.Store.HashBlocksAsync(batch, ReadsDisk, cancellationToken);
+            _lookAhead = blocks.Count < batch.Count ? blocks.Count : Math.Min(2 * _lookAhead, _index.Store.MaxHashedTogether);
+            for (var index = 1; index < blocks.Count && blocks[index].Links is not null; index++)
+            {
+                Record(batch[index], blocks[index], startedAt);
+                _uncounted.Enqueue(blocks[index]);
+            }
+
+            if (blocks[0].State == LocalBlockState.Read)
+                return (blocks[0], Record(cid, blocks[0], startedAt));
+            _table.NoteDamage(cid.Multihash, isOfCopy: _terms is not null);
+            return (blocks[0], null);
+        }
+        finally
+        {
+            locks.ForEach(static turn => turn.Dispose());
+        }
     }
+
+    private async ValueTask<bool> HasHashAsync(Cid cid, CancellationToken cancellationToken) =>
+        _table.FindRow(cid) is { } row && await AcceptAsync(cid, row, isTree: false, cancellationToken) is not null;
 
     private Task CountAsync(HashedBlock block)
     {
@@ -119,7 +157,7 @@ public sealed partial class HashCheck
     {
         foreach (var sample in (Cid[])[links[0], links[links.Count / 2], links[^1]])
         {
-            if (await HasHashAsync(sample))
+            if (await HasHashAsync(sample, cancellationToken))
                 return;
         }
 
@@ -129,15 +167,12 @@ public sealed partial class HashCheck
 
         async Task<bool> OnBlockAsync(Cid cid, HashedBlock block)
         {
-            if (await HasHashAsync(cid))
+            if (await HasHashAsync(cid, cancellationToken))
                 wasted++;
             else
                 Record(cid, block, startedAt);
             await CountAsync(block);
             return _isStored && wasted < MaxWastedReads;
         }
-
-        async ValueTask<bool> HasHashAsync(Cid cid) =>
-            _table.FindRow(cid) is { } row && await AcceptAsync(cid, row, isTree: false, cancellationToken) is not null;
     }
 }

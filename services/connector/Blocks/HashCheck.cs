@@ -64,6 +64,9 @@ public sealed partial class HashCheck
     /// <summary>Is called after each read with the bytes of the block, and may delay the next one.</summary>
     public Func<int, Task> OnReadAsync { get; init; } = static _ => Task.CompletedTask;
 
+    /// <summary>Whether the check is a scrub, which must see the bytes of the disk and should push nothing out of the page cache.</summary>
+    public bool ReadsDisk { get; init; }
+
     /// <summary>Returns whether the copy with a number is still held.</summary>
     public Func<ulong, CancellationToken, Task<bool>> IsHeldAsync { get; init; } = static (_, _) => Task.FromResult(false);
 
@@ -124,7 +127,8 @@ public sealed partial class HashCheck
     internal async IAsyncEnumerable<BlockDamage> FindAllAsync(
         Cid root, bool direct, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var (block, parent) in DagWalk.RunAsync(root, cid => OpenAsync(cid, direct, cancellationToken), cancellationToken))
+        var walk = DagWalk.RunAsync<Visit>(root, (cid, parent) => OpenAsync(cid, parent, direct, cancellationToken), cancellationToken);
+        await foreach (var (block, parent) in walk)
         {
             if (block.IsNode)
                 Finish(block);
@@ -140,7 +144,7 @@ public sealed partial class HashCheck
     /// <summary>Reads one block whatever its marks say, as after healing it. Returns its damage.</summary>
     internal async Task<BlockDamage?> RereadAsync(Cid cid, CancellationToken cancellationToken)
     {
-        var (block, mark) = await ReadAsync(cid, cancellationToken);
+        var (block, mark) = await ReadAsync(cid, following: [], cancellationToken);
         await CountAsync(block);
         if (mark is not null)
             _finished.Remove(cid);
@@ -150,7 +154,7 @@ public sealed partial class HashCheck
     private static BlockDamage? GetDamage(Cid cid, HashedBlock block) =>
         block.State == LocalBlockState.Read ? null : new(cid, block.State == LocalBlockState.Missing);
 
-    private async ValueTask<Visit> OpenAsync(Cid cid, bool direct, CancellationToken cancellationToken)
+    private async ValueTask<Visit> OpenAsync(Cid cid, Visit? parent, bool direct, CancellationToken cancellationToken)
     {
         if (_finished.TryGetValue(cid, out var finished))
             return new(cid, []) { Mark = finished };
@@ -166,10 +170,12 @@ public sealed partial class HashCheck
                     return Begin(cid, own, direct ? [] : row.Facts.Links);
             }
 
-            (block, mark) = await ReadAsync(cid, cancellationToken);
+            (block, mark) = await ReadAsync(cid, parent?.NextLinks ?? [], cancellationToken);
         }
 
         await CountAsync(block);
+        while (_uncounted.TryDequeue(out var sibling))
+            await CountAsync(sibling);
         if (mark is null)
             return new(cid, []) { Damage = GetDamage(cid, block), IsNode = true };
         if (direct)

@@ -29,8 +29,9 @@ public sealed class HashChecks(
         new FileInfo(folder.GetPath(hash)) is { Exists: true } file ? file.Length : null;
 
     /// <summary>Begins a check.</summary>
-    public HashCheck Create(HashTerms? terms, Func<int, Task>? onReadAsync = null) => new(index, terms)
+    public HashCheck Create(HashTerms? terms, Func<int, Task>? onReadAsync = null, bool readsDisk = false) => new(index, terms)
     {
+        ReadsDisk = readsDisk,
         IsHeldAsync = IsHeldAsync,
         GetFileSize = getFileSize,
         OnReadAsync = onReadAsync ?? (static _ => Task.CompletedTask),

@@ -12,9 +12,6 @@ namespace Cluster.Connector.Healing;
 public sealed class ContentVerifier(
     KuboClient client, HashChecks checks, IBlockRepository repository, PinSuspender pins, ScrubThrottle throttle, Meter meter)
 {
-    // The requests for a small copy cost the IPFS daemon about as much as hashing this.
-    private const int MinBytesPerCopy = 500_000;
-
     // Some datastores count their files to tell their size.
     private static readonly TimeSpan StoreBytesTtl = TimeSpan.FromMinutes(10);
 
@@ -54,8 +51,8 @@ public sealed class ContentVerifier(
     public async Task<VerifyContentResponse> VerifyAsync(VerifyContentRequest request, CancellationToken cancellationToken)
     {
         var cid = request.Cid.ToCid();
-        var charged = 0L;
-        var check = checks.Create(request.Terms, CountAsync);
+        var scrub = request.Throttled ? throttle.Begin(request.Urgent) : null;
+        var check = checks.Create(request.Terms, CountAsync, request.FromDisk);
         _running[check] = cid;
         try
         {
@@ -67,11 +64,11 @@ public sealed class ContentVerifier(
                     throw NotDelivered(damage!.Value.Block);
             }
 
-            if (request.Throttled && charged < MinBytesPerCopy)
-                await throttle.WaitAsync(MinBytesPerCopy - charged, cancellationToken);
             var response = await check.DescribeAsync(request, damage, cancellationToken);
             response.Unpinned = pins.Find(cid) is null
                 && await client.FindPinAsync(cid, request.Direct ? 0 : -1, cancellationToken) == KuboPinStatus.Unpinned;
+            if (scrub is not null)
+                await scrub.EndAsync(cancellationToken);
             return response;
         }
         finally
@@ -83,8 +80,7 @@ public sealed class ContentVerifier(
         {
             _bytes.Add(bytes);
             Interlocked.Add(ref _unthrottledBytes, request.Throttled ? 0 : bytes);
-            charged += ScrubThrottle.GetCost(bytes);
-            return request.Throttled ? throttle.WaitAsync(ScrubThrottle.GetCost(bytes), cancellationToken) : Task.CompletedTask;
+            return scrub?.OnReadAsync(bytes, cancellationToken) ?? Task.CompletedTask;
         }
     }
 

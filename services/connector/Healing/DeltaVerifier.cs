@@ -34,9 +34,9 @@ internal sealed class DeltaVerifier(IKuboStore kubo, BlockIndex index)
         {
             oldLevel = await AddLinksAsync(oldLevel.Take(level.Count + MaxExtraReads), known, cancellationToken);
             List<Cid> next = [];
-            foreach (var cid in level)
+            await foreach (var (cid, facts) in index.ReadManyAsync(level, cancellationToken).TakeWhile(_ => _damage.Length == 0))
             {
-                foreach (var link in await GetLinksAsync(cid, hashes: true, cancellationToken))
+                foreach (var link in GetLinks(cid, facts))
                 {
                     if (!known.Add(link))
                         oldLevel.Remove(link);
@@ -81,11 +81,13 @@ internal sealed class DeltaVerifier(IKuboStore kubo, BlockIndex index)
     }
 
     /// <summary>Returns the links of a block, from its bytes or else from the table. After the first bad block it returns none.</summary>
-    private async ValueTask<IReadOnlyList<Cid>> GetLinksAsync(Cid cid, bool hashes, CancellationToken cancellationToken)
+    private async ValueTask<IReadOnlyList<Cid>> GetLinksAsync(Cid cid, bool hashes, CancellationToken cancellationToken) =>
+        _damage.Length > 0 ? []
+        : GetLinks(cid, await (hashes ? index.ReadAsync(cid, cancellationToken) : index.GetAsync(cid, cancellationToken)));
+
+    private IReadOnlyList<Cid> GetLinks(Cid cid, BlockFacts? facts)
     {
-        if (_damage.Length > 0)
-            return [];
-        if (await (hashes ? index.ReadAsync(cid, cancellationToken) : index.GetAsync(cid, cancellationToken)) is { IsDecoded: true } facts)
+        if (facts is { IsDecoded: true })
             return facts.Links;
         _damage = $"block {cid} could not be verified";
         return [];

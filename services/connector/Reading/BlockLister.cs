@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Connector.Blocks;
+using Cluster.Connector.BlockStores;
 using Cluster.Contracts;
 using Ipld;
 using KuboRpc;
@@ -11,7 +12,7 @@ namespace Cluster.Connector.Reading;
 /// changed version mostly links those. Sizes in links decide only what is read, so a false one can shorten the list but add nothing to it.
 /// For one use.
 /// </summary>
-internal sealed class BlockLister(KuboClient kubo, BlockTable table) : IDisposable
+internal sealed class BlockLister(KuboClient kubo, IBlockStore store, BlockTable table) : IDisposable
 {
     /// <summary>A request for each block would cost nine times as much as leaving subtrees up to this size to the IPFS daemon.</summary>
     private const ulong MaxSmallBytes = 300 << 10;
@@ -23,7 +24,8 @@ internal sealed class BlockLister(KuboClient kubo, BlockTable table) : IDisposab
     private const int MaxQueued = 50_000;
 
     private const int SubtreesPerRequest = 256;
-    private const int MaxConcurrentReads = 4;
+    private const int RequestsPerStep = 4;
+    private const int CheapReadsPerStep = 256;
     private const int PageSize = 4096;
 
     /// <summary>A leaf has less framing around its data than this, and a single link takes more.</summary>
@@ -115,20 +117,23 @@ internal sealed class BlockLister(KuboClient kubo, BlockTable table) : IDisposab
     /// <summary>Reads the next small subtrees in the way that would have been cheaper for the last ones.</summary>
     private async Task ReadSmallAsync(CancellationToken cancellationToken)
     {
-        var count = _readsSmallNodes ? MaxConcurrentReads : SubtreesPerRequest;
+        var count = _readsSmallNodes ? RequestsPerStep : SubtreesPerRequest;
         await (_readsSmallNodes ? ReadNodesAsync(_small, cancellationToken) : ReadSubtreesAsync(cancellationToken));
-        _readsSmallNodes = _found.Count >= count * MinLinksPerRead;
+        _readsSmallNodes = store.ReadsCheaply || _found.Count >= count * MinLinksPerRead;
     }
 
     private async Task ReadNodesAsync(LinkedList<Cid> queue, CancellationToken cancellationToken)
     {
-        var cids = Take(queue, MaxConcurrentReads);
-        var blocks = await Task.WhenAll(cids.Select(cid => kubo.ReadLocalBlockAsync(cid, cancellationToken)));
-        foreach (var (cid, block) in cids.Zip(blocks))
+        var cids = Take(queue, store.ReadsCheaply ? CheapReadsPerStep : RequestsPerStep);
+        await store.ReadAsync(cids, OnBlock, cancellationToken);
+
+        Task OnBlock(StoredBlock block)
         {
-            if (block is null || BlockHash.Matches(cid, block) == false)
+            var cid = cids[block.Index];
+            if (block.State != LocalBlockState.Read || BlockHash.Matches(cid, block.Data.Span) == false)
                 throw new InvalidKuboResponseException($"the block {cid} is missing or damaged");
-            AddLinks(cid, block);
+            AddLinks(cid, block.Data.Span);
+            return Task.CompletedTask;
         }
     }
 
@@ -140,7 +145,7 @@ internal sealed class BlockLister(KuboClient kubo, BlockTable table) : IDisposab
             Add(cid, queue: null);
     }
 
-    private void AddLinks(Cid cid, byte[] block)
+    private void AddLinks(Cid cid, ReadOnlySpan<byte> block)
     {
         var links = BlockLinks.Read(cid.Codec, block) ?? [];
         if (cid.Codec != Multicodec.DagPb || links.Count == 0)

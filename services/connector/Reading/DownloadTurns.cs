@@ -3,11 +3,11 @@ using Cluster.Hosting.Sharing;
 namespace Cluster.Connector.Reading;
 
 /// <summary>
-/// Limits the blocks that all downloads together read at once. A hundred downloads that each kept some reads in flight would put a long
+/// Limits the reads that all downloads together make at once. A hundred downloads that each kept some reads in flight would put a long
 /// queue in front of every other call, in this process and in the IPFS daemon. They wait here instead, where the download that has lately
 /// read the least goes first. No turn is held while a client receives. Thread-safe.
 /// </summary>
-/// <param name="capacity">The number of blocks that are read at once.</param>
+/// <param name="capacity">The number of reads at once, each of one block or of a short batch of files.</param>
 /// <param name="timeProvider">Measures how long each download has held its turns.</param>
 public sealed class DownloadTurns(int capacity, TimeProvider timeProvider)
 {
@@ -18,7 +18,7 @@ public sealed class DownloadTurns(int capacity, TimeProvider timeProvider)
     private TimeSpan Now => timeProvider.GetElapsedTime(_started);
 
     /// <summary>Runs one read of a download in its turn.</summary>
-    public async Task<T> RunAsync<T>(Download download, Func<Task<T>> readAsync, CancellationToken cancellationToken)
+    public async Task RunAsync(Download download, Func<Task> readAsync, CancellationToken cancellationToken)
     {
         var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
@@ -32,7 +32,7 @@ public sealed class DownloadTurns(int capacity, TimeProvider timeProvider)
             await turn.Task;
         try
         {
-            return await readAsync();
+            await readAsync();
         }
         finally
         {

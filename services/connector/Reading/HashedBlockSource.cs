@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Connector.BlockStores;
 using Cluster.Contracts;
 using Cluster.Hosting.Clients;
 using Grpc.Core;
@@ -11,9 +12,8 @@ namespace Cluster.Connector.Reading;
 /// Supplies the hashed blocks of a pin. The IPFS daemon would store every block that it fetches, and the content may be larger than this
 /// machine's disk. A block that is missing or corrupt here is therefore requested from the cluster's block reader. Thread-safe.
 /// </summary>
-public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluster, DownloadTurns turns, ILogger logger)
+public sealed class HashedBlockSource(KuboClient kubo, IBlockStore store, ClusterBlockClient cluster, DownloadTurns turns, ILogger logger)
 {
-    private const int MaxConcurrentReads = 4;
     private const int BlocksPerRead = 32;
     private const int MaxSmallBytes = 32 << 10;
 
@@ -25,30 +25,26 @@ public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluste
         var download = new DownloadTurns.Download();
         return cluster.WalkAsync((cids, token) => Read(pin, cids, ReadInTurnAsync, token), walkAsync);
 
-        Task<byte[]?> ReadInTurnAsync(Cid cid, CancellationToken token) => turns.RunAsync(download, () => ReadHereAsync(cid, token), token);
+        Task ReadInTurnAsync(Func<Task> readAsync, CancellationToken token) => turns.RunAsync(download, readAsync, token);
     }
 
     /// <summary>Begins to read some blocks, and returns one task for each.</summary>
     public IReadOnlyList<Task<byte[]>> Read(Cid pin, IReadOnlyList<Cid> cids, CancellationToken cancellationToken) =>
-        Read(pin, cids, ReadHereAsync, cancellationToken);
+        Read(pin, cids, static (readAsync, _) => readAsync(), cancellationToken);
 
-    /// <summary>Reads a few hundred blocks in their order. Small ones are exported, which ignores Kubo's denylist.</summary>
+    /// <summary>Reads a few hundred blocks in their order. Small ones may be exported, which ignores Kubo's denylist.</summary>
     public async IAsyncEnumerable<(Cid Cid, byte[] Data)> ReadManyAsync(
         Cid pin, IReadOnlyList<Cid> cids, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var exported = new Dictionary<Cid, byte[]>();
-        if (cids.Count >= BlockExport.MinBlocks && await IsSmallAndHereAsync(cids[0]) && await IsSmallAndHereAsync(cids[^1]))
-            await BlockExport.RunAsync(kubo, cids, KeepAsync, logger, cancellationToken);
+        await store.ReadTogetherAsync(cids, KeepAsync, cancellationToken);
         foreach (var chunk in cids.Chunk(BlocksPerRead))
         {
-            var rest = chunk.Where(cid => !exported.ContainsKey(BlockExport.ToRaw(cid))).Distinct().ToList();
+            var rest = chunk.Where(cid => exported.Count == 0 || !exported.ContainsKey(RawCid.From(cid))).Distinct().ToList();
             var read = rest.Zip(await Task.WhenAll(Read(pin, rest, cancellationToken))).ToDictionary();
             foreach (var cid in chunk)
-                yield return (cid, read.GetValueOrDefault(cid) ?? exported[BlockExport.ToRaw(cid)]);
+                yield return (cid, read.GetValueOrDefault(cid) ?? exported[RawCid.From(cid)]);
         }
-
-        async Task<bool> IsSmallAndHereAsync(Cid cid) =>
-            await kubo.ReadLocalBlockAsync(cid, cancellationToken) is { Length: <= MaxSmallBytes };
 
         Task KeepAsync(KuboBlock block)
         {
@@ -58,31 +54,22 @@ public sealed class HashedBlockSource(KuboClient kubo, ClusterBlockClient cluste
         }
     }
 
-    private IReadOnlyList<Task<byte[]>> Read(
-        Cid pin, IReadOnlyList<Cid> cids, Func<Cid, CancellationToken, Task<byte[]?>> readHereAsync, CancellationToken cancellationToken)
+    private IReadOnlyList<Task<byte[]>> Read(Cid pin, IReadOnlyList<Cid> cids, ReadTurn inTurnAsync, CancellationToken cancellationToken)
     {
-        var reads = StartAsync(pin, cids, readHereAsync, cancellationToken);
+        var reads = StartAsync(pin, cids, inTurnAsync, cancellationToken);
         return [.. cids.Select(async (_, index) => await (await reads)[index])];
     }
 
-    /// <summary>Returns a block from the local IPFS daemon; null if it is missing, or if its hash is not known to be right.</summary>
-    private async Task<byte[]?> ReadHereAsync(Cid cid, CancellationToken cancellationToken) =>
-        await kubo.ReadLocalBlockAsync(cid, cancellationToken) is { } data && BlockHash.Matches(cid, data) == true ? data : null;
-
     private async Task<Task<byte[]>[]> StartAsync(
-        Cid pin, IReadOnlyList<Cid> cids, Func<Cid, CancellationToken, Task<byte[]?>> readHereAsync, CancellationToken cancellationToken)
+        Cid pin, IReadOnlyList<Cid> cids, ReadTurn inTurnAsync, CancellationToken cancellationToken)
     {
-        var (reads, hasMissed) = (new Task<byte[]>[cids.Count], false);
-        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentReads, CancellationToken = cancellationToken };
-        await Parallel.ForAsync(0, cids.Count, options, async (index, token) =>
-        {
-            // After one miss the rest is probably elsewhere too. The block reader also asks this peer, and reports its damage.
-            if (!hasMissed && await readHereAsync(cids[index], token) is { } data)
-                reads[index] = Task.FromResult(data);
-            else
-                hasMissed = true;
-        });
-        var missing = Enumerable.Range(0, cids.Count).Where(index => reads[index] is null).ToList();
+        var stored = await store.ReadHashedAsync(cids, inTurnAsync, cancellationToken);
+        var reads = Array.ConvertAll(stored, static data => Task.FromResult(data ?? []));
+
+        // The block reader also asks this peer, and reports its damage.
+        var missing = Enumerable.Range(0, cids.Count).Where(index => stored[index] is null).ToList();
+        if (missing.Count == 0)
+            return reads;
         var fetches = cluster.Fetch(pin, missing.ConvertAll(index => cids[index]), skipsLocal: false, cancellationToken);
         foreach (var (index, fetch) in missing.Zip(fetches))
             reads[index] = CompleteAsync(cids[index], fetch, cancellationToken);

@@ -1,6 +1,6 @@
-using System.IO.Pipelines;
 using System.Text;
 using Cluster.Connector.Blocks;
+using Cluster.Connector.BlockStores;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Ipld;
@@ -9,40 +9,18 @@ using KuboRpc;
 namespace Cluster.Connector.Reading;
 
 /// <summary>
-/// Reads files and directories from hashed blocks. That is needed if the IPFS daemon would pass a damaged block on, or if it does not have
-/// the content. Thread-safe.
+/// Reads files and directories from hashed blocks. That is the fastest way if the blocks are files. It is also needed if the IPFS daemon
+/// would pass a damaged block on, or if it does not have the content. Thread-safe.
 /// </summary>
-public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks, BlockTable table)
+public sealed class HashedFileReader(
+    KuboClient kubo, IBlockStore store, HashedBlockSource blocks, BlockTable table, TimeProvider timeProvider)
 {
-    // A larger part would be a large object in each process that it passes.
-    private const int PartBytes = 64 << 10;
-
     /// <summary>Passes on the parts of an entry in the form and range of a request, each valid until its task completes.</summary>
     public async Task ReadAsync(ReadFileRequest request, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var pipe = new Pipe(new PipeOptions(minimumSegmentSize: PartBytes, pauseWriterThreshold: 16 * PartBytes));
-        var writing = blocks.WalkAsync(request.Cid.ToCid(), reader => WriteAsync(request, reader, pipe.Writer, ended.Token));
-        try
-        {
-            for (ReadResult read = default; !read.IsCompleted; pipe.Reader.AdvanceTo(read.Buffer.End))
-            {
-                read = await pipe.Reader.ReadAsync(cancellationToken);
-                foreach (var part in read.Buffer)
-                {
-                    if (!part.IsEmpty)
-                        await onRead(part);
-                }
-            }
-
-            await writing;
-        }
-        finally
-        {
-            await ended.CancelAsync();
-            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await pipe.Reader.CompleteAsync();
-        }
+        await using var output = new PartStream(onRead, timeProvider);
+        await blocks.WalkAsync(request.Cid.ToCid(), reader => WriteAsync(request, reader, output, cancellationToken));
+        await output.FlushAsync(cancellationToken);
     }
 
     /// <summary>Describes an entry. The response is empty for a root that is not UnixFS data.</summary>
@@ -104,7 +82,7 @@ public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks, 
     {
         try
         {
-            await kubo.RequireNotBlockedAsync(root, path, cancellationToken);
+            await store.RequireNotBlockedAsync(root, path, cancellationToken);
             return true;
         }
         catch (KuboResponseException error) when (error.Cause == KuboErrorCause.Blocked)
@@ -113,13 +91,12 @@ public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks, 
         }
     }
 
-    private async Task WriteAsync(ReadFileRequest request, DagReader reader, PipeWriter pipe, CancellationToken cancellationToken)
+    private async Task WriteAsync(ReadFileRequest request, DagReader reader, Stream output, CancellationToken cancellationToken)
     {
-        await using var output = pipe.AsStream();
         var root = request.Cid.ToCid();
         if (request.Car)
         {
-            await kubo.RequireNotBlockedAsync(root, "", cancellationToken);
+            await store.RequireNotBlockedAsync(root, "", cancellationToken);
             await reader.WriteCarAsync(root, GetLinksAsync, output, cancellationToken);
             return;
         }
@@ -146,7 +123,7 @@ public sealed class HashedFileReader(KuboClient kubo, HashedBlockSource blocks, 
     /// <summary>Returns the entry at a path, with its node if it is UnixFS data, and the length of its block.</summary>
     private async Task<(Cid Cid, FileNode? Node, int Length)> ResolveAsync(Cid root, string path, CancellationToken cancellationToken)
     {
-        await kubo.RequireNotBlockedAsync(root, path, cancellationToken);
+        await store.RequireNotBlockedAsync(root, path, cancellationToken);
         var (cid, names) = (root, new Queue<string>(path.Split('/', StringSplitOptions.RemoveEmptyEntries)));
         while (cid.IsDefined)
         {

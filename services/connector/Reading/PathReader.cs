@@ -1,8 +1,9 @@
-using Cluster.Connector.Healing;
+using Cluster.Connector.BlockStores;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Google.Protobuf;
 using Ipld;
+using KuboRpc;
 
 namespace Cluster.Connector.Reading;
 
@@ -10,7 +11,7 @@ namespace Cluster.Connector.Reading;
 /// Reads the blocks along paths, for a peer that would otherwise pay a round trip for each. A CAR would bring them too, but Kubo applies
 /// its denylist only to a block that is requested by its own CID. Thread-safe.
 /// </summary>
-public sealed class PathReader(IBlockRepository repository, ILogger logger)
+public sealed class PathReader(IBlockStore store, ILogger logger)
 {
     private const int MaxBlocks = 64;
     private const int MaxBytes = 1 << 20;
@@ -53,12 +54,20 @@ public sealed class PathReader(IBlockRepository repository, ILogger logger)
         {
             if (known.TryGetValue(cid, out var block))
                 return block;
-            block = await repository.ReadAsync(cid, token) ?? throw new InvalidDataException($"block {cid} is missing or denied");
+            await store.ReadAsync([cid], Keep, token);
+            if (block is null)
+                throw new InvalidDataException($"block {cid} is missing or denied");
             if (known.Count == MaxBlocks || bytes + block.Length > MaxBytes)
                 throw new InvalidDataException("the response is full");
             bytes += block.Length;
             response.Blocks.Add(new PathBlock { Cid = cid.ToByteString(), Data = UnsafeByteOperations.UnsafeWrap(block) });
             return known[cid] = block;
+
+            Task Keep(StoredBlock stored)
+            {
+                block = stored.State == LocalBlockState.Read ? stored.Data.ToArray() : null;
+                return Task.CompletedTask;
+            }
         }
     }
 }

@@ -4,9 +4,6 @@ namespace Cluster.Connector.Reading;
 
 internal static partial class ReadingLog
 {
-    [LoggerMessage(2681, LogLevel.Debug, "could not export many blocks at once, reading the rest one by one: {Reason}")]
-    public static partial void NotExported(ILogger logger, string reason);
-
     [LoggerMessage(2682, LogLevel.Debug, "could not request block {Cid} from other peers, asking the IPFS daemon: {Reason}")]
     public static partial void PeersNotAsked(ILogger logger, Cid cid, string reason);
 

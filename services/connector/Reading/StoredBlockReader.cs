@@ -1,4 +1,4 @@
-using System.Buffers;
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Healing;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -10,10 +10,8 @@ using BlockResult = Cluster.Contracts.Api.V1.BlockResult;
 namespace Cluster.Connector.Reading;
 
 /// <summary>Reads many blocks from the IPFS daemon, for the block reader of this or another peer. Thread-safe.</summary>
-public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository repository, StoreInspector store, ILogger logger)
+public sealed class StoredBlockReader(KuboClient kubo, IBlockStore blocks, IBlockRepository repository, StoreInspector store)
 {
-    private const int MaxConcurrentReads = 4;
-
     /// <summary>A fetch mostly waits for the network.</summary>
     private const int MaxConcurrentFetches = 16;
 
@@ -24,85 +22,74 @@ public sealed class StoredBlockReader(KuboClient kubo, IBlockRepository reposito
         var hasForeignHash = cids.DistinctBy(static cid => cid.Multihash.Code).Any(static cid => BlockHash.Matches(cid, []) is null);
         var isHashed = hasForeignHash && (await store.DescribeAsync(cancellationToken)).HashesReads;
         var writer = new StoredBlockWriter(cids.Length, isHashed, sendAsync);
-        if (request.Bulk && cids.Length >= BlockExport.MinBlocks)
-        {
-            // A sample shows whether the blocks are small, and are here.
-            var sample = Enumerable.Range(0, MaxConcurrentReads).Select(index => index * cids.Length / MaxConcurrentReads);
-            await ReadEachAsync(request, cids, [.. sample], writer, cancellationToken);
-            await writer.FlushAsync();
-            if (writer.SmallBlocks > MaxConcurrentReads / 2)
-                await ExportAsync(cids, writer, cancellationToken);
-        }
-
-        await ReadEachAsync(request, cids, [.. writer.Remaining], writer, cancellationToken);
+        if (request.Bulk)
+            await ReadTogetherAsync(cids, writer, cancellationToken);
+        var indexes = writer.Remaining.ToArray();
+        await blocks.ReadAsync(Array.ConvertAll(indexes, index => cids[index]), OnBlockAsync, cancellationToken);
         await writer.FlushAsync();
+        await FetchAsync(request, cids, writer, cancellationToken);
+
+        async Task OnBlockAsync(StoredBlock block)
+        {
+            var index = indexes[block.Index];
+            if (block.State == LocalBlockState.Read)
+                await writer.WriteAsync(await DescribeAsync(request, index, cids[index], block.Data, cancellationToken));
+            else if (!await MayFetchAsync(request, block.State, cancellationToken))
+                await writer.WriteAsync(StoredBlockWriter.Fail(index, "lacks it"), isMissing: true);
+        }
     }
 
-    private async Task ExportAsync(Cid[] cids, StoredBlockWriter writer, CancellationToken cancellationToken)
+    private async Task ReadTogetherAsync(Cid[] cids, StoredBlockWriter writer, CancellationToken cancellationToken)
     {
-        var wanted = writer.Remaining.Where(index => !BackupLimits.NeedsLinks(cids[index]))
-            .GroupBy(index => BlockExport.ToRaw(cids[index])).ToDictionary(static group => group.Key);
-        await BlockExport.RunAsync(kubo, wanted.Keys, WriteAsync, logger, cancellationToken);
+        var wanted = writer.Remaining.Where(index => !BackupLimits.NeedsLinks(cids[index])).ToList();
+        Dictionary<Cid, IGrouping<Cid, int>>? unread = null;
+        await blocks.ReadTogetherAsync(wanted.ConvertAll(index => cids[index]), WriteAsync, cancellationToken);
 
         async Task WriteAsync(KuboBlock block)
         {
-            if (!wanted.Remove(block.Cid, out var indexes))
+            unread ??= wanted.GroupBy(index => RawCid.From(cids[index])).ToDictionary(static group => group.Key);
+            if (!unread.Remove(block.Cid, out var indexes))
                 return;
             foreach (var index in indexes.Where(index => BlockLinks.Read(cids[index].Codec, block.Data.Span) is not null))
                 await writer.WriteAsync(new() { Index = index, Data = UnsafeByteOperations.UnsafeWrap(block.Data) });
         }
     }
 
-    private async Task ReadEachAsync(
-        StoredBlocksRequest request, Cid[] cids, int[] indexes, StoredBlockWriter writer, CancellationToken cancellationToken)
+    // The proxy of another cluster shows the blocks of only one of its peers, which has to fetch the rest from the others.
+    private async Task<bool> MayFetchAsync(StoredBlocksRequest request, LocalBlockState state, CancellationToken cancellationToken) =>
+        request.Fetch || (request.Expected && state == LocalBlockState.Missing && (await store.DescribeAsync(cancellationToken)).IsCluster);
+
+    /// <summary>Has the IPFS daemon fetch the blocks that have no result yet.</summary>
+    private async Task FetchAsync(StoredBlocksRequest request, Cid[] cids, StoredBlockWriter writer, CancellationToken cancellationToken)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var width = Math.Min(indexes.Length, request.Fetch ? MaxConcurrentFetches : MaxConcurrentReads);
-        var buffers = Enumerable.Range(0, width).Select(static _ => new ArrayBufferWriter<byte>()).ToArray();
-        var reads = Enumerable.Range(0, width).Select(StartRead).ToArray();
-        try
+        using var turn = new SemaphoreSlim(1);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentFetches, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(writer.Remaining.ToList(), options, async (index, token) =>
         {
-            for (var position = 0; position < indexes.Length; position++)
+            var cid = cids[index];
+            var result = await repository.TryFetchAsync(cid, token) && await repository.ReadAsync(cid, token) is { } data
+                ? await DescribeAsync(request, index, cid, data, token)
+                : StoredBlockWriter.Fail(index, "could not fetch it");
+            await turn.WaitAsync(token);
+            try
             {
-                var result = await reads[position % width];
-                await writer.WriteAsync(result ?? StoredBlockWriter.Fail(indexes[position], "lacks it"), isMissing: result is null);
-
                 // A fetch that fails takes long, and the caller limits the time between two messages.
-                if (request.Fetch || result is { Reason.Length: > 0 })
-                    await writer.FlushAsync();
-                if (position + width < indexes.Length)
-                    reads[position % width] = StartRead(position + width);
+                await writer.WriteAsync(result);
+                await writer.FlushAsync();
             }
-        }
-        finally
-        {
-            // Only the first error counts.
-            await ended.CancelAsync();
-            await Task.WhenAll((IEnumerable<Task>)reads).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        Task<BlockResult?> StartRead(int position) =>
-            ReadOneAsync(request, indexes[position], cids[indexes[position]], buffers[position % width], ended.Token);
+            finally
+            {
+                turn.Release();
+            }
+        });
     }
 
-    /// <summary>Returns null if the IPFS daemon lacks the block.</summary>
-    private async Task<BlockResult?> ReadOneAsync(
-        StoredBlocksRequest request, int index, Cid cid, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
+    /// <summary>Returns the result for the bytes of a block, with its links if the caller cannot decode them.</summary>
+    private async ValueTask<BlockResult> DescribeAsync(
+        StoredBlocksRequest request, int index, Cid cid, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
-        var state = await kubo.InspectLocalBlockAsync(cid, buffer, cancellationToken);
-        if (state != LocalBlockState.Read)
-        {
-            // The proxy of another cluster shows the blocks of only one of its peers, which has to fetch the rest from the others.
-            var mayBeElsewhere = request.Expected && state == LocalBlockState.Missing;
-            if (!request.Fetch && !(mayBeElsewhere && (await store.DescribeAsync(cancellationToken)).IsCluster))
-                return null;
-            var isFetched = await repository.TryFetchAsync(cid, cancellationToken);
-            if (!isFetched || !await kubo.TryReadLocalBlockAsync(cid, buffer, cancellationToken))
-                return StoredBlockWriter.Fail(index, "could not fetch it");
-        }
-
-        var result = new BlockResult { Index = index, Data = UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory) };
-        if (!BackupLimits.NeedsLinks(cid) && !(request.Bulk && BlockLinks.Read(cid.Codec, buffer.WrittenSpan) is null))
+        var result = new BlockResult { Index = index, Data = UnsafeByteOperations.UnsafeWrap(data) };
+        if (!BackupLimits.NeedsLinks(cid) && !(request.Bulk && BlockLinks.Read(cid.Codec, data.Span) is null))
             return result;
         try
         {

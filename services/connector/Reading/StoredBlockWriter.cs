@@ -22,9 +22,6 @@ internal sealed class StoredBlockWriter(int count, bool isHashed, Func<StoredBlo
     /// <summary>The indexes of the blocks that have no result yet.</summary>
     public IEnumerable<int> Remaining => Enumerable.Range(0, count).Where(index => !_isWritten[index]);
 
-    /// <summary>The number of blocks that were read and are smaller than a message.</summary>
-    public int SmallBlocks { get; private set; }
-
     public static BlockResult Fail(int index, string reason) =>
         new() { Index = index, Failure = BlockFailure.Unavailable, Reason = reason };
 
@@ -35,13 +32,13 @@ internal sealed class StoredBlockWriter(int count, bool isHashed, Func<StoredBlo
     {
         if (result.Data.Length + result.Links.Sum(static link => link.Length + 2) > BackupLimits.MaxBlockBytes)
             result = Fail(result.Index, "has it, but cannot send a block of more than 3 MiB");
-        if (result.Failure == BlockFailure.Unspecified)
-            SmallBlocks += result.Data.Length < MessageBytes ? 1 : 0;
-        else if (!isMissing)
+        if (result.Failure != BlockFailure.Unspecified && !isMissing)
             _message.Unreadable.Add(result.Index);
         _isWritten[result.Index] = true;
         _message.Blocks.Add(result);
-        if ((_bytes += result.CalculateSize()) >= MessageBytes)
+
+        // The caller should ask another peer at once for a block that has failed.
+        if ((_bytes += result.CalculateSize()) >= MessageBytes || (result.Failure != BlockFailure.Unspecified && !isMissing))
             return FlushAsync();
         result.Data = ByteString.CopyFrom(result.Data.Span);
         return Task.CompletedTask;
@@ -49,7 +46,9 @@ internal sealed class StoredBlockWriter(int count, bool isHashed, Func<StoredBlo
 
     public Task FlushAsync()
     {
-        (var full, _message, _bytes) = (_message, new() { Hashed = isHashed }, 0);
+        var full = _message;
+        _message = new() { Hashed = isHashed };
+        _bytes = 0;
         return full.Blocks.Count > 0 ? sendAsync(full) : Task.CompletedTask;
     }
 }

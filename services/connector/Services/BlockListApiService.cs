@@ -1,4 +1,5 @@
 using Cluster.Connector.Blocks;
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Reading;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -8,14 +9,14 @@ using KuboRpc;
 namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>BlockListService</c>.</summary>
-public sealed class BlockListApiService(KuboClient kubo, BlockTable table, IHostApplicationLifetime application)
+public sealed class BlockListApiService(KuboClient kubo, IBlockStore store, BlockTable table, IHostApplicationLifetime application)
     : BlockListService.BlockListServiceBase
 {
     /// <inheritdoc/>
     public override Task ListBlocks(BlockListRequest request, IServerStreamWriter<BlockList> responseStream, ServerCallContext context) =>
         GrpcErrors.MapAsync(context, application, async ended =>
         {
-            using var lister = new BlockLister(kubo, table);
+            using var lister = new BlockLister(kubo, store, table);
             await foreach (var page in lister.ListAsync(request.Root.ToCid(), request.LinksOnlyLeaves, ended))
                 await responseStream.WriteAsync(new() { Cids = { page.Select(static cid => cid.ToByteString()) } }, ended);
             return true;

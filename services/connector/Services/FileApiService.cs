@@ -1,3 +1,4 @@
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Reading;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -12,13 +13,14 @@ namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>FileService</c>.</summary>
 public sealed class FileApiService(
-    KuboClient kubo, HashedFileReader hashed, StoreInspector store, TimeProvider timeProvider, IHostApplicationLifetime application)
+    KuboClient kubo, IBlockStore blocks, HashedFileReader hashed, StoreInspector store, TimeProvider timeProvider,
+    IHostApplicationLifetime application)
     : FileService.FileServiceBase
 {
     // Each flush wakes every process on the way to the client.
     private const int EntriesPerFlush = 64;
 
-    // A stream from Kubo is the fastest way, but it cannot take turns. Further downloads are therefore read block by block.
+    // A stream is the fastest way through Kubo's API, but it cannot take turns. Further downloads are therefore read block by block.
     private const int MaxStreams = 8;
 
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
@@ -121,9 +123,9 @@ public sealed class FileApiService(
         return true;
     }
 
-    /// <summary>Returns false if the read can be left to the IPFS daemon, because that has the content and hashes it.</summary>
+    /// <summary>Returns false if the read is best left to the IPFS daemon, which has the content and hashes it.</summary>
     private async Task<bool> MustHashAsync(bool mayLackBlocks, CancellationToken cancellationToken) =>
-        mayLackBlocks || !(await store.DescribeAsync(cancellationToken)).HashesReads;
+        mayLackBlocks || blocks.ReadsCheaply || !(await store.DescribeAsync(cancellationToken)).HashesReads;
 
     private async Task<RpcException> ExplainMissingAsync(Cid root, string path, CancellationToken cancellationToken)
     {

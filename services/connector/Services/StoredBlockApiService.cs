@@ -1,3 +1,4 @@
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Reading;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
@@ -9,7 +10,7 @@ namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>StoredBlockService</c>.</summary>
 public sealed class StoredBlockApiService(
-    StoredBlockReader reader, PathReader paths, StoreInspector store, ExportInspector exports, KuboClient kubo,
+    StoredBlockReader reader, PathReader paths, StoreInspector store, ExportInspector exports, KuboClient kubo, IBlockStore blocks,
     TimeProvider timeProvider, IHostApplicationLifetime application)
     : StoredBlockService.StoredBlockServiceBase
 {
@@ -40,6 +41,10 @@ public sealed class StoredBlockApiService(
                 ? new(description) { ExportSafety = await InspectExportAsync(request.ExportRoot.ToOptionalCid(), ended) }
                 : description;
         });
+
+    /// <inheritdoc/>
+    public override Task<DescribeBlockAccessResponse> DescribeBlockAccess(DescribeBlockAccessRequest request, ServerCallContext context) =>
+        GrpcErrors.MapAsync(context, application, ended => blocks.DescribeAsync(ended).AsTask());
 
     private async Task<ExportSafety> InspectExportAsync(Cid root, CancellationToken cancellationToken) =>
         await kubo.ExportsSafelyAsync(cancellationToken) ? ExportSafety.Safe

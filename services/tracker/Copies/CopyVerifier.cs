@@ -70,7 +70,7 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     /// <summary>Queues a copy unless it is queued already, and waits until that check has ended, with or without a result.</summary>
     internal Task HashAsync(Cid cid, HashNeed? need, bool isForUpload)
     {
-        var created = new QueuedCheck(cid, need);
+        var created = new QueuedCheck(cid, need, isForUpload);
         var check = _queued.GetOrAdd(cid, created);
 
         // A check that waits in both queues runs from the one that reaches it first.
@@ -112,13 +112,13 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     internal async Task ScrubAsync(Cid cid, CancellationToken cancellationToken)
     {
         if (tracker.View(cid).Pin is { HasCopy: true } pin && (pin.IsDamaged || !_queued.ContainsKey(cid)))
-            await CheckAsync(pin, need: null, throttled: !pin.IsDamaged, cancellationToken);
+            await CheckAsync(pin, need: null, pin.IsDamaged ? CheckKind.Prompt : CheckKind.Scrub, cancellationToken);
     }
 
     /// <summary>Checks a copy for its rows in the table of blocks. Returns false if that has to be repeated.</summary>
     internal async Task<bool> FillAsync(Cid cid, CancellationToken cancellationToken) =>
         tracker.View(cid).Pin is not { HasCopy: true, IsDamaged: false } pin
-        || await CheckAsync(pin, need: null, throttled: true, cancellationToken, needsOnlyRows: true);
+        || await CheckAsync(pin, need: null, CheckKind.Fill, cancellationToken);
 
     /// <summary>Returns how far the connector is with its checks; null if it fails, which the checks themselves report.</summary>
     internal async Task<GetCheckProgressResponse?> TryGetProgressAsync(CancellationToken cancellationToken)
@@ -146,10 +146,11 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
         if (tracker.View(check.Cid).Pin is { HasCopy: true, IsDamaged: false } pin)
         {
             // A user may have asked for newer hashes meanwhile, and does not wait for the throttle.
-            if (await CheckAsync(pin, check.Need, throttled: false, cancellationToken)
+            var kind = pin.IsCheckUrgent && !check.IsForUpload ? CheckKind.PromptScrub : CheckKind.Prompt;
+            if (await CheckAsync(pin, check.Need, kind, cancellationToken)
                 && tracker.View(check.Cid).Pin is { HasCopy: true, IsDamaged: false, IsCheckUrgent: true } outdated)
             {
-                await CheckAsync(outdated, check.Need, throttled: false, cancellationToken);
+                await CheckAsync(outdated, check.Need, check.IsForUpload ? CheckKind.Prompt : CheckKind.PromptScrub, cancellationToken);
             }
         }
 
@@ -163,8 +164,7 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
     }
 
     /// <summary>Returns false if the connector has failed.</summary>
-    private async Task<bool> CheckAsync(
-        TrackedPin pin, HashNeed? need, bool throttled, CancellationToken cancellationToken, bool needsOnlyRows = false)
+    private async Task<bool> CheckAsync(TrackedPin pin, HashNeed? need, CheckKind kind, CancellationToken cancellationToken)
     {
         try
         {
@@ -175,12 +175,14 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
                 : string.Empty;
             if (Begin() is not var (row, hash, plan, startedAt))
                 return true;
-            plan.Terms.NeedsOnlyRows = needsOnlyRows;
+            plan.Terms.NeedsOnlyRows = kind == CheckKind.Fill;
             var request = new VerifyContentRequest
             {
                 Cid = cid,
                 Direct = row.MaxDepth == 0,
-                Throttled = throttled,
+                Throttled = kind is CheckKind.Scrub or CheckKind.Fill,
+                Urgent = row.IsCheckUrgent,
+                FromDisk = kind != CheckKind.Prompt,
                 Terms = plan.Terms,
                 OmitsSize = row.Size > 0,
             };
@@ -257,13 +259,30 @@ public sealed class CopyVerifier(PinTracker tracker, CallInvoker connector, Time
             || (damage.Length > 0 && !response.Unpinned && tracker.KeepDamage(pin, hash, result));
     }
 
-    private sealed class QueuedCheck(Cid cid, HashNeed? need)
+    private enum CheckKind
+    {
+        /// <summary>For an upload, a move or a healing. It runs at full speed, and may use the page cache.</summary>
+        Prompt,
+
+        /// <summary>A scrub of one copy that a user waits for, at full speed.</summary>
+        PromptScrub,
+
+        /// <summary>A scrub from one of the queues, within the throttle.</summary>
+        Scrub,
+
+        /// <summary>Like a scrub, but it reads only the blocks that the table lacks.</summary>
+        Fill,
+    }
+
+    private sealed class QueuedCheck(Cid cid, HashNeed? need, bool isForUpload)
     {
         private bool _hasBegun;
 
         public Cid Cid => cid;
 
         public HashNeed? Need => need;
+
+        public bool IsForUpload => isForUpload;
 
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

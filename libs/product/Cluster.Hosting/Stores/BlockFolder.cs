@@ -15,6 +15,9 @@ public sealed class BlockFolder
 
     public string Root { get; }
 
+    /// <summary>The directory of the <see cref="BlockTrash"/>.</summary>
+    public string TrashRoot => Path.Join(Root, ".trash");
+
     /// <summary>Opens a directory by its file <c>SHARDING</c>. Returns null if that is missing, or names an unknown rule.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public static BlockFolder? TryOpen(string root) =>
@@ -39,6 +42,9 @@ public sealed class BlockFolder
         var key = Base32.EncodeUpper(hash.Bytes);
         return Path.Join(Root, _getShard(key), key + Extension);
     }
+
+    /// <summary>Returns the place of a block's file while it is in the trash.</summary>
+    public string GetTrashPath(Multihash hash) => Path.Join(TrashRoot, GetFileName(hash));
 
     private static Func<string, string>? ParseSharding(string text) =>
         text.Trim().Split('/') is ["", "repo", "flatfs", "shard", "v1", var rule, var digits]

@@ -28,7 +28,7 @@ public sealed partial class BlockTrash(BlockFolder folder)
     private const int InvalidArgument = 22;
 
     private readonly Lock _lock = new();
-    private readonly string _root = Path.Join(folder.Root, ".trash");
+    private readonly string _root = folder.TrashRoot;
     private readonly string _countPath = Path.Join(folder.Root, ".deleted-bytes");
 
     /// <summary>Creates the directory if it is missing.</summary>
