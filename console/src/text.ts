@@ -261,6 +261,9 @@ export const text = {
     search: 'Search',
     help: 'This help',
     signOut: 'Sign out',
+    signOutTitle: 'Sign out while work is running?',
+    breaksOff: (isElsewhere: boolean) =>
+      `An upload or another change is still running${isElsewhere ? ' in another tab' : ''}. Signing out breaks it off.`,
     signedIn: (user: string, role: string) => named`Signed in as ${user} with the role ${role}.`,
   },
 
@@ -632,7 +635,14 @@ export const text = {
     onlyOwner: (owner: string) => named`Only the pins of ${owner} are removed. Content that others keep stays.`,
   },
 
-  work: { title: 'Running and finished work', retrying: 'Trying again…' },
+  work: {
+    title: 'Running and finished work',
+    retrying: 'Trying again…',
+    unanswered: 'The change may have been made all the same, and trying again does not make it twice.',
+    unfinished: (name: string) =>
+      named`The upload of ${name} had not finished when this page was left. Choose the same files again. A large file then continues.`,
+    goThere: 'Go to its page',
+  },
 
   bulk: {
     missing: (count: number) => `${counted(count, 'pin was', 'pins were')} already unpinned.`,
@@ -705,6 +715,10 @@ export const text = {
     restoreMeaning: 'Restore brings it back with its name, copies, expiry and metadata.',
     history: 'History',
     editTitle: 'Edit pin',
+    inForce: (range: string, end?: string) =>
+      `These are your own options. Others keep this content too, so in force are: copies ${range}, ${end ? `expires ${end}` : 'no expiry'}.`,
+    ownCopies: "Administrator's copies",
+    ownExpiry: "Administrator's expiry",
     verify: 'Verify now',
     verifying: 'The peers are verifying their copies.',
     notVerified: 'Not yet',
@@ -762,6 +776,8 @@ export const text = {
     notOwn: 'Only its owner can change the files of this folder. To pin your files separately, drop them on another page.',
     notNewest: 'This is an old version. Choose "Show the newest", and drop your files there.',
     sharded: 'Content that is stored in shards cannot be changed. To pin your files separately, drop them on another page.',
+    changedMeanwhile: 'Nothing was done, because the folder has changed since you opened this. Check the new state, and confirm again.',
+    allGone: 'Nothing was done, because what you have selected was moved or removed meanwhile.',
     badName: 'A name cannot contain a slash, or consist of one or two dots.',
     unpinsOld: (count: number) => `A folder is unpinned as a whole, so this includes ${counted(count, 'old version')}.`,
     earlier: (versions: number, age?: string) =>
@@ -802,8 +818,17 @@ export const text = {
     },
     upload: {
       title: (place: string) => rich`Add to ${place}`,
-      taken: (count: number) =>
-        `${counted(count, 'name exists', 'names exist')} here already. A file replaces the file with its name, and folders are merged.`,
+      taken: (count: number) => `This replaces ${files(count)} of the same name.`,
+      blocked:
+        'A file and a folder cannot replace each other, so these are left out. To add them, first rename or remove those in the way.',
+      meanwhile: (place: string, question: string) => [named`The folder ${place} has changed during your upload. `, question],
+      takenMeanwhile: (count: number) => `It has ${counted(count, 'new or changed file')} that yours would replace:`,
+      keepTheirs: 'Leave mine out',
+      replaceTheirs: 'Replace with mine',
+      skip: 'Go on without them',
+      skipped: 'The rest was left out, because the folder had changed.',
+      gone: (place: string) => named`The folder ${place} was moved or removed before your files arrived.`,
+      createAgain: 'Create it again',
       confirm: 'Add',
       replace: 'Add and replace',
       tooMany: (max: number) => `The console can upload at most ${number(max)} files at a time. Use "ipfs-cluster-ctl folder put".`,
@@ -963,7 +988,7 @@ export const text = {
     cids: 'Or pin content that is already on IPFS',
     cidsHint:
       'Enter one CID, path or link per line, optionally followed by a name, or paste a table with a "cid" column. ' +
-      'Put a path in double quotes if it has spaces or a name. Pinning a CID again replaces its name and options.',
+      'Put a path in double quotes if it has spaces or a name. Content that is pinned already keeps a later expiry and more copies.',
     emptyList: 'The list contains no CIDs.',
     format: 'Format of the list',
     formats: { '': 'Detect it', PIN_LIST_FORMAT_NAMES: 'CIDs with names', PIN_LIST_FORMAT_PIN_LS: 'Output of "ipfs pin ls"' },
@@ -1019,6 +1044,28 @@ export const text = {
     preparing: (read: number) => `Reading the files, ${percent(read)}`,
     sending: (sent: number, speed: number, seconds: number) => `${percent(sent)}, ${bytes(speed)}/s, ${duration(seconds)} left`,
     added: (name: string) => named`${name} is pinned.`,
+    singleCopy: 'Only one copy is stored so far, so keep your own.',
+    singleCopies: (count: number) => `${counted(count, 'pin has', 'pins have')} only one copy so far, so keep your own:`,
+    existing: {
+      pinned: (name: string) => named`${name} was pinned already.`,
+      pinnedAs: (name: string, other: string) => named`The content of ${name} was pinned already as ${other}.`,
+      renamed: 'Your name has replaced that one.',
+      keptName: 'The pin keeps its name.',
+      keptExpiry: (end: string) => (end ? `It keeps its later expiry, ${end}.` : 'It still never expires.'),
+      raisedExpiry: (end: string, expires: boolean) => `Its expiry was ${end}, and it now ${expires ? 'expires later' : 'never expires'}.`,
+      keptCopies: (range: string) => `It keeps the copies that it had (${range}).`,
+      raisedCopies: (range: string) => `It gets more copies than it had (${range}).`,
+      keptRule: 'It keeps its placement rule.',
+      keptMetadata: 'It keeps its metadata.',
+      more: (count: number) => `${counted(count, 'more was', 'more were')} pinned already.`,
+      useEdit: 'To change what a pin has kept, choose Edit on its page.',
+    },
+    takenName: {
+      exists: (name: string) => named`A folder named ${name} exists already.`,
+      add: 'Add the files to that folder',
+      version: { meaning: 'This upload would replace all its files, as its next version.', confirm: 'Replace all its files' },
+      secondPin: { meaning: 'This upload would become a second pin with the same name.', confirm: 'Make a second pin' },
+    },
     pinned: (count: number) => `Added ${pins(count)}.`,
     brokeOff: (name: string, sent: number) => [named`The upload of ${name} was interrupted`, ` at ${percent(sent)}. It was not pinned.`],
     unconfirmed: (name: string) => named`${name} was uploaded, but the peer did not confirm it. It may not be pinned.`,
@@ -1235,6 +1282,7 @@ export const text = {
     suspended: 'Suspended',
     suspendTitle: (user: string) => rich`Suspend user ${user}?`,
     suspendMeaning: 'The keys, share links and upload URLs of this user stop working until you resume the user. The content stays.',
+    suspendsSelf: 'You are signed in as this user. Your session ends at once, and only another administrator can resume you.',
     expiring: (count: Count, listed: number) =>
       listed === 0 ? 'None of the pins expires.' : `The expiry of ${pins(count)} still applies. These expire first:`,
     unconfirmed: (peers: string[]) => named`These peers have not confirmed it, and accept the keys while they are cut off: ${list(peers)}.`,

@@ -2,7 +2,7 @@ namespace Cluster.WebConsole.Tests;
 
 public sealed partial class TaskTests
 {
-    private ILocator EntryNames => Tab.Page.Locator(".entries a");
+    private ILocator EntryNames => Tab.EntryNames;
 
     [BrowserFact]
     public async Task Files_are_dropped_into_a_folder_and_arranged_there_and_a_version_leads_back()

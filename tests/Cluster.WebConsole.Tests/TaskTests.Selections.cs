@@ -27,14 +27,15 @@ public sealed partial class TaskTests
         await Tab.ChooseAsync("Copies", "Custom…");
         await Tab.TypeAsync("At least", "9");
         await Tab.TypeAsync("At most", "9");
-        await Tab.ConfirmAsync("Save");
-        await Expect(Tray).ToContainTextAsync("Could not save the changes:");
+        await Tab.PressAsync("Save");
+        await Tab.SeeAsync("Could not save the changes:");
+        await Expect(Tab.Field("At least")).ToHaveValueAsync("9");
+        Assert.Empty(await Tab.AuditLooksAsync("selection-edit-failed"));
 
-        await Tab.PressAsync("Edit");
         await Tab.SeeAsync("Edit 2 pins");
         await Tab.SeeAsync("This leaves out 1 pin that you cannot edit");
-        await Tab.ChooseAsync("Copies", "Custom…");
         await Tab.TypeAsync("At least", "3");
+        await Tab.TypeAsync("At most", "3");
         await Tab.ChooseAsync("Expires", "In 30 days");
         await Tab.TypeAsync("Key 1", "year");
         await Tab.TypeAsync("Value 1", "1931");

@@ -5,7 +5,7 @@ public sealed partial class TaskTests
 {
     private const string ListField = "Or pin content that is already on IPFS";
 
-    private ILocator Tray => Tab.Page.Locator(".tray");
+    private ILocator Tray => Tab.Tray;
 
     [BrowserFact]
     public async Task Choices_of_files_add_up_a_retry_takes_corrections_and_a_link_brings_only_its_CID()
@@ -54,7 +54,7 @@ public sealed partial class TaskTests
         tab.ExpectedErrors.Add("net::ERR_FAILED");
 
         await tab.ChooseFilesAsync("Choose files", files.Create("minutes.txt"));
-        var upload = await HoldAsync(tab, "**/add?*", () => tab.PressAsync("Upload and pin"));
+        var upload = await tab.HoldAsync("**/add?*", () => tab.PressAsync("Upload and pin"));
         await tab.NavigateAsync("Peers");
         await Expect(tab.Page.GetByText("Uploading minutes.txt")).ToBeInViewportAsync();
         await upload.AbortAsync();
@@ -69,7 +69,7 @@ public sealed partial class TaskTests
         await Expect(tab.Page.GetByText("The new version of news is live.")).ToBeInViewportAsync();
         files.Create("build/index.html");
         await tab.ChooseFilesAsync("Choose a folder", $"{files.Root}/build");
-        upload = await HoldAsync(tab, "**/add?*", () => tab.ConfirmAsync("Publish"));
+        upload = await tab.HoldAsync("**/add?*", () => tab.ConfirmAsync("Publish"));
         var question = new TaskCompletionSource<IDialog>(TaskCreationOptions.RunContinuationsAsynchronously);
         tab.Page.Dialog += (_, dialog) => question.TrySetResult(dialog);
         await tab.Page.EvaluateAsync("() => { setTimeout(() => location.reload()); }");
@@ -117,7 +117,7 @@ public sealed partial class TaskTests
         await tab.ChooseFilesAsync("Choose files", video);
         await tab.SeeAsync("unless you already store the same content");
         await tab.PressAsync("Upload and pin");
-        await tab.SeeAsync("video is pinned.");
+        await tab.SeeAsync("video was pinned already.");
         await UploadAsync(files.Create("film", 800_000), "The upload failed: quinn has reached the limit of 1 pin.");
 
         await tab.Page.GotoAsync("about:blank");
@@ -155,15 +155,6 @@ public sealed partial class TaskTests
         await Expect(Tray).ToContainTextAsync("Added 1 pin.Stopped before the peer confirmed 1 item.");
         await Expect(Tab.Field(ListField)).ToHaveValueAsync(unfindable);
         Assert.Equal(["", "First letter", "Second letter"], await Peer.ListAsync());
-    }
-
-    /// <summary>Holds back the next request to a URL that an action causes.</summary>
-    private static async Task<IRoute> HoldAsync(ConsoleTab tab, string url, Func<Task> act)
-    {
-        var held = new TaskCompletionSource<IRoute>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await tab.Page.RouteAsync(url, route => held.TrySetResult(route) ? Task.CompletedTask : route.FallbackAsync());
-        await act();
-        return await held.Task.WaitAsync(BrowserFixture.Timeout);
     }
 
     /// <summary>Leaves a screenshot of what is in view in <c>.test/console/</c>.</summary>

@@ -38,7 +38,7 @@ export const toLines = (value: string) =>
     .map((line) => line.trim())
     .filter(Boolean);
 
-export const fromPin = (pin: Pin): Draft => ({
+export const fromPin = (pin: Pin | PinOptions): Draft => ({
   ...EMPTY_DRAFT,
   name: pin.name,
   ...(pin.minCopies > 0

@@ -13,8 +13,8 @@ export function withOptions({ cid, options: listed }: CreatePinRequest, form: Pi
     origins: [...(listed?.origins ?? []), ...form.origins],
     direct: listed?.direct,
   };
-  // A pin that exists keeps what both leave empty. The form always shows an expiry, so "never" counts too.
-  return { cid, options, merge: { replaceExpiry: true, replaceMode: true } };
+  // A pin that exists is treated as by an upload of its content.
+  return { cid, options, onlyStrengthen: true };
 }
 
 /** Writes pins as a list that the peer reads back with all their options. */

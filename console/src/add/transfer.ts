@@ -38,7 +38,7 @@ function watchSending(size: number, show: (progress: Progress) => void) {
   };
 }
 
-/** Uploads one file so that it continues after a break. Returns its CID, or undefined if the cluster takes only plain uploads. */
+/** Uploads one file so that it continues after a break. Returns undefined if the cluster takes only plain uploads. */
 export async function sendLargeFile(file: File, destination: Destination, control: Control, show: (progress: Progress) => void) {
   await control.proceed();
   return sendResumable(file, destination, control.signal, watchSending(file.size, show)).catch((error) => {
@@ -46,7 +46,7 @@ export async function sendLargeFile(file: File, destination: Destination, contro
   });
 }
 
-/** Uploads the files of one pin, and returns its CID. A request above the user's rate was not executed, so it is repeated. */
+/** Uploads the files of one pin. A request above the user's rate was not executed, so it is repeated. */
 export async function sendFiles(url: string, entries: Entry[], { signal, proceed }: Control, show: (progress: Progress) => void) {
   const size = totalBytes(entries);
   const showReading = (read: number) => show({ fraction: 0, detail: text.add.preparing(read) });

@@ -1,7 +1,7 @@
 import { hasStatus, mayBeCut, toError } from '../api/ApiError';
-import { toAddUrl } from '../api/add';
+import { toAddUrl, type Uploaded } from '../api/add';
 import { needsPieces } from '../api/resumable';
-import { ItemList } from '../bulk/ItemList';
+import { ItemList, ItemNotice } from '../bulk/ItemList';
 import { links } from '../links';
 import { ShareDialog } from '../pin/ShareDialog';
 import { text } from '../text';
@@ -9,6 +9,7 @@ import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
 import { type Control, type Progress, type Report, startWork } from '../work/work';
 import { type Draft, toOptions, toPlanRequest } from './draft';
+import { type AddedPin, ExistingPins, isRemarkable } from './existing';
 import {
   chosenEntries,
   type Entry,
@@ -22,6 +23,7 @@ import {
   totalBytes,
 } from './files';
 import { changeDraft, draft, followForm, tidyForm } from './form';
+import { confirmName } from './takenName';
 import { checkUpload, sendFiles, sendLargeFile } from './transfer';
 
 const words = text.add;
@@ -32,10 +34,7 @@ interface Part {
   entries: Entry[];
 }
 
-interface AddedPin {
-  name: string;
-  cid: string;
-}
+type UploadedPin = AddedPin & Uploaded;
 
 /** Returns the pins that the form would make: one, or one for each chosen file or folder. */
 export function readParts(): Part[] {
@@ -58,8 +57,8 @@ async function sendPart(part: Part, options: Draft, hasQuota: boolean, control: 
   const file = hasQuota && !second && !first?.path.includes('/') ? first?.file : undefined;
   const add = { pin: toOptions(options), chunker: options.chunker, cidVersion: 1 };
   const sendPieces = async () => file && needsPieces(file) && sendLargeFile(file, { options: add }, control, show);
-  const cid = await sendPieces();
-  if (cid) return cid;
+  const uploaded = await sendPieces();
+  if (uploaded) return uploaded;
   try {
     return await sendFiles(toUrl(part, options), part.entries, control, show);
   } catch (error) {
@@ -69,12 +68,21 @@ async function sendPart(part: Part, options: Draft, hasQuota: boolean, control: 
   }
 }
 
-function reportOne({ name, cid }: AddedPin): Report {
+/** A report that says more than the user expects must not go with the page, as a good one does. */
+const toTone = (pins: UploadedPin[]) => (pins.some((pin) => pin.singleCopy) ? 'warning' : pins.some(isRemarkable) ? 'neutral' : 'good');
+
+function reportOne(pin: UploadedPin): Report {
+  const { name, cid, existing, singleCopy } = pin;
   const content = (
     <>
-      <p>
-        <b>{words.added(name)}</b>
-      </p>
+      {existing ? (
+        <ExistingPins pins={[pin]} />
+      ) : (
+        <p>
+          <b>{words.added(name)}</b>
+        </p>
+      )}
+      {singleCopy && <p>{words.singleCopy}</p>}
       <code>{cid}</code>
     </>
   );
@@ -86,18 +94,21 @@ function reportOne({ name, cid }: AddedPin): Report {
       <Button onClick={() => openDialog(<ShareDialog cid={cid} />)}>{text.share.title}</Button>
     </>
   );
-  return { tone: 'good', content, actions };
+  return { tone: toTone([pin]), content, actions };
 }
 
-function reportSeveral(added: AddedPin[]): Report {
+function reportSeveral(added: UploadedPin[]): Report {
   // Files with the same content are one pin, which keeps the name that was uploaded first.
   const pins = [...new Map(added.toReversed().map((pin) => [pin.cid, pin])).values()].reverse();
+  const created = pins.filter(({ existing }) => !existing);
   const content = (
     <>
       <p>
-        <b>{words.pinned(pins.length)}</b> {pins.length < added.length && words.shared}
+        {created.length > 0 && <b>{words.pinned(created.length)}</b>} {pins.length < added.length && words.shared}
       </p>
-      <ItemList items={pins} />
+      <ItemList items={created} />
+      <ExistingPins pins={pins} />
+      <ItemNotice tone="warning" items={pins.filter(({ singleCopy }) => singleCopy)} says={words.singleCopies} />
     </>
   );
   const actions = (
@@ -105,7 +116,7 @@ function reportSeveral(added: AddedPin[]): Report {
       {words.showPins}
     </a>
   );
-  return { tone: 'good', content, actions };
+  return { tone: toTone(pins), content, actions };
 }
 
 /** Uploads what the form has, pin by pin. "Try again" continues with the first that is not pinned, and with the form's present options. */
@@ -113,25 +124,38 @@ export function startUpload() {
   const chosen = chosenEntries.value;
   const isInForm = () => chosenEntries.value === chosen;
   const read = followForm(isInForm, () => ({ parts: readParts(), options: isSeparate.value ? { ...draft.value, name: '' } : draft.value }));
-  const pinned = new Map<string, AddedPin>();
+  const pinned = new Map<string, UploadedPin>();
+  const answers = new Map<string, boolean>();
+
+  /** Leaves out the parts that go into a folder instead. A retry asks again only about a name that has changed. */
+  async function confirmNames(parts: Part[], isTyped: boolean, control: Control) {
+    const keyOf = ({ name }: Part) => `${isTyped} ${name}`;
+    for (const part of parts) {
+      if (!answers.has(keyOf(part))) answers.set(keyOf(part), await confirmName(part.name, isTyped, part.entries, control));
+    }
+    return parts.filter((part) => answers.get(keyOf(part)));
+  }
 
   async function run(control: Control): Promise<Report | undefined> {
-    const { parts, options } = read();
+    const { parts: all, options } = read();
+    const parts = await confirmNames(all, options.name !== '', control);
     const listAdded = () => parts.flatMap(({ name }) => pinned.get(name) ?? []);
     const rest = parts.filter(({ name }) => !pinned.has(name));
-    let [name, sent] = [rest[0]?.name ?? '', 0];
+    let name = rest[0]?.name ?? '';
+    let sent = 0;
     sentEntries.value = chosen;
     try {
-      const plan = await checkUpload(toPlanRequest(options), largestSize(rest), control.signal);
+      const plan = rest.length > 0 ? await checkUpload(toPlanRequest(options), largestSize(rest), control.signal) : undefined;
       for (const [i, part] of rest.entries()) {
-        [name, sent] = [part.name, 0];
+        name = part.name;
+        sent = 0;
         const before = parts.length - rest.length + i;
         const title = words.uploading(name, before + 1, parts.length);
-        const cid = await sendPart(part, options, !plan.onlyIfRepeated, control, ({ fraction = 0, detail, stage }) => {
+        const uploaded = await sendPart(part, options, !plan?.onlyIfRepeated, control, ({ fraction = 0, detail, stage }) => {
           sent = fraction;
           control.show({ title, detail, fraction: (before + fraction) / parts.length, stage: part === rest.at(-1) ? stage : undefined });
         });
-        pinned.set(name, { name, cid });
+        pinned.set(name, { ...uploaded, name, expires: options.expiry !== '' });
       }
     } catch (error) {
       const count = listAdded().length;
@@ -144,13 +168,15 @@ export function startUpload() {
     }
 
     if (isInForm()) {
-      [chosenEntries.value, isWrapped.value] = [[], false];
+      chosenEntries.value = [];
+      isWrapped.value = false;
       changeDraft({ name: '' });
       tidyForm();
     }
     const [first, ...others] = listAdded();
-    return first && others.length === 0 ? reportOne(first) : reportSeveral(listAdded());
+    return first && (others.length === 0 ? reportOne(first) : reportSeveral(listAdded()));
   }
 
-  startWork({ kind: 'upload', subject: 'upload', title: words.running, attempt: text.attempts.upload, run });
+  const upload = { name: suggestName(chosen), href: links.add() };
+  startWork({ kind: 'upload', subject: 'upload', upload, title: words.running, attempt: text.attempts.upload, run });
 }

@@ -15,7 +15,7 @@ export class ApiError extends Error {
     readonly original: string = text.connection.none(location.host),
     /** The name of the cause, such as RATE_LIMITED. */
     readonly reason = '',
-    metadata?: Record<string, string>,
+    readonly metadata?: Record<string, string>,
   ) {
     const { message, reasons, remedy } = explain({ message: original, reason, metadata });
     super(message);

@@ -1,7 +1,7 @@
 import { withQuery } from '../links';
 import { ApiError, BROKEN_OFF, hasStatus } from './ApiError';
 import { noteBreak, noteSent } from './requestSize';
-import type { PinOptions } from './schema';
+import type { ExistingPin, PinOptions, PinTerm } from './schema';
 import { reject, token } from './session';
 
 export const toAddUrl = (options: PinOptions, chunker: string, isWrapped: boolean, base = '') =>
@@ -61,6 +61,41 @@ export async function sendBody(method: string, url: string, body: Blob | null, {
   throw error;
 }
 
-/** Uploads a multipart body, and returns the CID of its root. */
-export const postFiles = async (url: string, body: Blob, signal: AbortSignal, onProgress: (fraction: number) => void): Promise<string> =>
-  JSON.parse((await sendBody('POST', url, body, { signal, onProgress })).responseText).at(-1).cid;
+/** The answer to a finished upload. */
+export interface Uploaded {
+  cid: string;
+  singleCopy: boolean;
+  existing?: ExistingPin;
+}
+
+function parseExisting(header: string): ExistingPin {
+  const values = new URLSearchParams(header);
+  const read = (key: string) => values.get(key) ?? '';
+  const readTerms = (key: string) => values.getAll(key).map((term) => `PIN_TERM_${term.toUpperCase()}` as PinTerm);
+  return {
+    cid: read('cid'),
+    name: read('name'),
+    minCopies: Number(read('replication-min')),
+    maxCopies: Number(read('replication-max')),
+    expireTime: read('expire-at') ? new Date(Number(read('expire-at')) * 1000).toISOString() : undefined,
+    rule: read('rule'),
+    kept: readTerms('kept'),
+    dropped: readTerms('dropped'),
+    raised: readTerms('raised'),
+    replacedName: values.getAll('dropped').includes('name') ? read('name') : '',
+    droppedKeys: read('dropped-keys').split(',').filter(Boolean),
+  };
+}
+
+/** Reads the headers of a response that has finished the upload of one root. */
+export function toUploaded(cid: string, response: XMLHttpRequest): Uploaded {
+  const existing = response.getResponseHeader('X-Existing-Pin');
+  const singleCopy = response.getResponseHeader('X-Single-Copy') === 'true';
+  return { cid, singleCopy, existing: existing ? parseExisting(existing) : undefined };
+}
+
+/** Uploads a multipart body with one root. */
+export async function postFiles(url: string, body: Blob, signal: AbortSignal, onProgress: (fraction: number) => void) {
+  const response = await sendBody('POST', url, body, { signal, onProgress });
+  return toUploaded(JSON.parse(response.responseText).at(-1).cid, response);
+}

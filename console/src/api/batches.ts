@@ -1,4 +1,5 @@
 import { toError } from './ApiError';
+import { untilAnswered } from './lostAnswers';
 import type { BatchPinsResponse, PinError, PinResult } from './schema';
 
 const BATCH_SIZE = 500;
@@ -68,6 +69,27 @@ export async function sendBatches<T extends Item>(
     }
   }
   return outcome;
+}
+
+/**
+ * Reads the state before a batch is sent, and returns a result for each item that must not be sent any more. `wasSent` tells that the
+ * batch was sent before without an answer.
+ */
+export type Recall<T> = (part: T[], wasSent: boolean) => Promise<(PinResult | undefined)[]>;
+
+/** Returns a way to send batches that survives a lost answer. Without `recall`, a repetition of the change must do no harm. */
+export function withRecall<T extends Item>(send: Batches<T>['send'], recall?: Recall<T>): Batches<T>['send'] {
+  const unanswered = new Set<T>();
+  async function attempt(part: T[], signal: AbortSignal) {
+    const wasSent = part.some((item) => unanswered.has(item));
+    const known = (await recall?.(part, wasSent)) ?? [];
+    const open = part.filter((_, i) => !known[i]);
+    for (const item of open) unanswered.add(item);
+    const answers = (open.length > 0 ? (await send(open, signal)).results : []).values();
+    for (const item of part) unanswered.delete(item);
+    return { results: part.flatMap((_, i) => known[i] ?? answers.next().value ?? []) };
+  }
+  return (part, signal) => untilAnswered(() => attempt(part, signal), signal);
 }
 
 /** Asks the peer what an action would do with each item. */

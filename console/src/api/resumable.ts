@@ -1,8 +1,8 @@
 import { ApiError, BROKEN_OFF, hasCause, hasStatus } from './ApiError';
-import { sendBody } from './add';
+import { sendBody, toUploaded } from './add';
 import type { Input } from './client';
 import { requestBytes } from './requestSize';
-import type { AddOptions } from './schema';
+import type { AddOptions, PathCondition } from './schema';
 
 // Smaller files are quicker to send again than to keep in pieces.
 const MIN_RESUMABLE_BYTES = 32 * 2 ** 20;
@@ -11,7 +11,8 @@ const MAX_PAUSE = 15_000;
 const STALL_TIMEOUT = 120_000;
 
 /** The destination of a file: a pin, which gets the file's name unless the options have one, or the file at a path of a folder. */
-export type Destination = { options: Input<AddOptions> } | { folder: string; path: string; message?: string };
+export type Destination =
+  { options: Input<AddOptions> } | { folder: string; path: string; message: string; conditions: Input<PathCondition>[] };
 
 /** Returns whether a file should go in pieces, because it is large or too long for one request. */
 export const needsPieces = ({ size }: File) => size >= MIN_RESUMABLE_BYTES || size > requestBytes();
@@ -55,7 +56,7 @@ async function sendPart(url: string, part: Blob, offset: number, cancel: AbortSi
 }
 
 /**
- * Uploads a file with the tus protocol, and returns its CID when it has its copies. After a break it keeps trying for three minutes.
+ * Uploads a file with the tus protocol, and returns when it has its copies. After a break it keeps trying for three minutes.
  * A later call with the same file and destination continues too, even after a reload. Aborting the signal discards what was sent.
  * It fails with the cause FULL_UPLOAD_NEEDED if the cluster takes only plain uploads.
  */
@@ -80,7 +81,7 @@ export async function sendResumable(file: File, destination: Destination, signal
   async function attempt() {
     for (let response = await begin(); ;) {
       const cid = response.getResponseHeader('Upload-Cid');
-      if (cid) return cid;
+      if (cid) return toUploaded(cid, response);
       const offset = Number(response.getResponseHeader('Upload-Offset'));
       if (offset > furthest) [retries, furthest] = [0, offset];
       if (offset >= file.size) throw new ApiError(0);
@@ -93,11 +94,11 @@ export async function sendResumable(file: File, destination: Destination, signal
   while (true) {
     try {
       signal.throwIfAborted();
-      const cid = await attempt();
+      const uploaded = await attempt();
       localStorage.removeItem(key);
-      return cid;
+      return uploaded;
     } catch (error) {
-      if (url && (signal.aborted || hasCause(error, 'EXPIRY_IN_PAST'))) {
+      if (url && (signal.aborted || hasCause(error, 'EXPIRY_IN_PAST') || hasCause(error, 'PATH_CONFLICT'))) {
         localStorage.removeItem(key);
         // If this request fails too, the pieces expire by themselves.
         await Promise.allSettled([sendBody('DELETE', url, null, { signal: AbortSignal.timeout(10_000), headers: tus })]);

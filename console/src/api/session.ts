@@ -6,10 +6,11 @@ type Message = { type: 'request' } | { type: 'token'; token: string; session: st
 // each tab compares it with its own whenever it returns.
 let session = sessionStorage.getItem('session');
 const hasEnded = () => session !== null && session !== localStorage.getItem('session');
-if (session === null || hasEnded()) {
+if (hasEnded()) {
   session = null;
   sessionStorage.clear();
 }
+if (session === null) sessionStorage.removeItem('token');
 
 // Not a cookie: every other port of this host would receive it.
 export const token = signal(sessionStorage.getItem('token'));

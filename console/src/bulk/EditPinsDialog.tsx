@@ -40,7 +40,7 @@ export function EditPinsDialog({ items }: { items: (Item & { editable: boolean }
   }
 
   return (
-    <BulkDialog title={words.title(editable.length)} attempt={text.attempts.save} confirm={text.save} start={hasChanges && start}>
+    <BulkDialog hasFields title={words.title(editable.length)} attempt={text.attempts.save} confirm={text.save} start={hasChanges && start}>
       <ItemList items={editable} />
       <ItemNotice tone="neutral" items={items.filter((item) => !item.editable)} says={words.leftOut} />
       <OptionFields draft={draft} onChange={form.update} isPartial />

@@ -11,6 +11,7 @@ import { Loaded } from '../ui/Loaded';
 import { Notice } from '../ui/Status';
 import { BulkDialog } from './BulkDialog';
 import { ItemList, ItemNotice } from './ItemList';
+import { recallUnpins } from './recallUnpins';
 import { startBulk } from './startBulk';
 
 const words = text.bulk.unpin;
@@ -60,6 +61,7 @@ export function UnpinDialog({ items, copies, note, onGone }: Props) {
         // Only what the dialog has named is forced. Other content may have gone live since the check.
         groupOf: (item) => `${isForced(item)} ${item.owner ?? ''}`,
         send: (part) => call('PinService/BatchDeletePins', { ...toBatch(part), force: part.some(isForced) }),
+        recall: (part, wasSent) => recallUnpins(part, wasSent, (item) => !isForAll(item)),
         describe: (done) => (single ? text.pin.unpinned(nameOf(single)) : words.done(done.length, collect(done, 'owners'))),
         undo: (done, onUndone) =>
           !done.every(isShared) && (

@@ -1,7 +1,4 @@
 import { CornerLeftUp, Folder } from 'lucide';
-import { useState } from 'preact/hooks';
-import type { Input } from '../api/client';
-import type { FolderStep } from '../api/schema';
 import { isFolder, joinPath, type Listed, parentOf } from '../content/entries';
 import { useListing } from '../content/Listing';
 import { text } from '../text';
@@ -10,12 +7,13 @@ import { Failure } from '../ui/Failure';
 import { FormDialog } from '../ui/FormDialog';
 import { TextField } from '../ui/fields';
 import { Loading } from '../ui/Loaded';
-import { notify } from '../ui/Toast';
 import { UserText } from '../ui/UserText';
 import { useForm } from '../ui/useForm';
 import { EarlierVersions } from './EarlierVersions';
-import { change, type Target } from './manager';
+import { requireDirectory, type Target } from './manager';
+import { isCovered } from './newest';
 import { PathList } from './PathList';
+import { useSeenFolder } from './useSeenFolder';
 
 const words = text.folder;
 
@@ -25,21 +23,20 @@ interface Props {
   onDone: () => void;
 }
 
-/** The messages name no files, because a purge of a file erases only its paths from the later versions. */
-async function apply({ folder, follow }: Target, steps: Input<FolderStep>[], message: string) {
-  const { cid, base, warnings } = await change(folder, steps, message);
-  if (cid === base) return false;
-  notify([`${message}.`, ...warnings].join(' '));
-  follow();
-  return true;
-}
-
 /** A search can list a directory together with entries in it, which go where the directory goes. */
 function listOutermost(entries: Listed[]) {
   const paths = new Set(entries.map(({ path }) => path));
-  const isCovered = (path: string): boolean => path !== '' && (paths.has(path) || isCovered(parentOf(path)));
-  return entries.filter(({ path }) => !isCovered(parentOf(path)));
+  return entries.filter(({ path }) => !isCovered(paths, parentOf(path)));
 }
+
+/** Returns the step that moves an entry. A directory may have got other files meanwhile, because a move loses none. */
+const toMove = (entry: Listed, directory: string, name: string) => ({
+  move: { from: entry.path, to: joinPath(directory, name), noReplace: true },
+  conditions: [
+    ...(isFolder(entry) ? requireDirectory(entry.path) : [{ path: entry.path, cid: entry.cid }]),
+    ...requireDirectory(directory),
+  ],
+});
 
 function useName(initial: string) {
   const { values, bind, isChanged } = useForm({ name: initial });
@@ -51,10 +48,12 @@ function useName(initial: string) {
 
 export function NewDirectoryDialog({ target }: { target: Target }) {
   const { name, field, isBlocked } = useName('');
-  async function create() {
-    const step = { makeDirectory: { path: joinPath(target.directory, name) } };
-    if (!(await apply(target, [step], words.create.done))) throw new Error(words.create.exists(name));
-  }
+  const { directory, notice, apply } = useSeenFolder(target);
+  const step = { makeDirectory: { path: joinPath(directory, name) }, conditions: requireDirectory(directory) };
+  const create = () =>
+    apply([step], words.create.done, (hasChanged) => {
+      if (!hasChanged) throw new Error(words.create.exists(name));
+    });
   return (
     <FormDialog
       title={words.create.title}
@@ -63,44 +62,48 @@ export function NewDirectoryDialog({ target }: { target: Target }) {
       isBlocked={isBlocked}
       action={create}
     >
+      {notice}
+      {notice && <p>{words.move.to(joinPath(target.folder, directory))}</p>}
       {field}
     </FormDialog>
   );
 }
 
-export function RenameDialog({ target, entries: [entry], onDone }: Props) {
-  const { name: old = '', path: from = '' } = entry ?? {};
+export function RenameDialog({ target, entries: chosen, onDone }: Props) {
+  const { entries, notice, apply } = useSeenFolder(target, chosen);
+  const old = chosen[0]?.name ?? '';
   const { name, field, isBlocked } = useName(old);
-  const rename = () =>
-    apply(target, [{ move: { from, to: joinPath(parentOf(from), name), noReplace: true } }], words.rename.done).then(onDone);
+  const steps = entries.map((entry) => toMove(entry, parentOf(entry.path), name));
   return (
     <FormDialog
       title={words.rename.title(old)}
       attempt={words.attempts.rename}
       confirm={words.rename.confirm}
-      isBlocked={isBlocked}
-      action={rename}
+      isBlocked={isBlocked || entries.length === 0}
+      action={() => apply(steps, words.rename.done, onDone)}
     >
+      {notice}
       {field}
     </FormDialog>
   );
 }
 
-export function MoveDialog({ target, entries, onDone }: Props) {
-  const [destination, setDestination] = useState(target.directory);
-  const listing = useListing(target.cid, destination);
+export function MoveDialog({ target, entries: selected, onDone }: Props) {
+  const { cid, entries, directory: destination, setDirectory: setDestination, notice, apply } = useSeenFolder(target, selected);
+  const listing = useListing(cid, destination);
   const { entries: present, isWhole, error } = listing.state.value;
   const moved = listOutermost(entries).filter(({ path }) => parentOf(path) !== destination);
   const chosen = new Set(entries.map(({ path }) => path));
-  const steps = moved.map(({ path, name }) => ({ move: { from: path, to: joinPath(destination, name), noReplace: true } }));
+  const steps = moved.map((entry) => toMove(entry, destination, entry.name));
   return (
     <FormDialog
       title={words.move.title(entries.length)}
       attempt={words.attempts.move}
       confirm={words.move.confirm}
       isBlocked={moved.length === 0}
-      action={() => apply(target, steps, words.move.done(moved.length)).then(onDone)}
+      action={() => apply(steps, words.move.done(moved.length), onDone)}
     >
+      {notice}
       <PathList paths={entries.map(({ path }) => path)} />
       <p role="status">{words.move.to(joinPath(target.folder, destination))}</p>
       <div class="destinations">
@@ -121,16 +124,22 @@ export function MoveDialog({ target, entries, onDone }: Props) {
   );
 }
 
-export function RemoveDialog({ target, entries, onDone }: Props) {
-  const steps = listOutermost(entries).map((entry) => ({ remove: { path: entry.path, recursive: isFolder(entry) } }));
+export function RemoveDialog({ target, entries: chosen, onDone }: Props) {
+  const { entries, notice, apply } = useSeenFolder(target, chosen);
+  const steps = listOutermost(entries).map((entry) => ({
+    remove: { path: entry.path, recursive: isFolder(entry) },
+    conditions: [{ path: entry.path, cid: entry.cid }],
+  }));
   return (
     <FormDialog
       isDangerous
       title={words.remove.title(entries.length)}
       attempt={words.attempts.remove}
       confirm={words.remove.confirm}
-      action={() => apply(target, steps, words.remove.done(entries.length)).then(onDone)}
+      isBlocked={entries.length === 0}
+      action={() => apply(steps, words.remove.done(entries.length), onDone)}
     >
+      {notice}
       <PathList paths={entries.map(({ path }) => path)} />
       <p>
         {entries.some(isFolder) && words.remove.directories} <EarlierVersions folder={target.folder} />

@@ -1,9 +1,12 @@
+import { useState } from 'preact/hooks';
+import { hasCause } from '../api/ApiError';
 import { call } from '../api/client';
+import { callOnce } from '../api/lostAnswers';
 import type { Folder, FolderVersion } from '../api/schema';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { InfoDialog } from '../ui/Dialog';
-import { FormDialog } from '../ui/FormDialog';
+import { FormDialog, STAY_OPEN } from '../ui/FormDialog';
 import { Loaded } from '../ui/Loaded';
 import { Notice } from '../ui/Status';
 import { notify } from '../ui/Toast';
@@ -40,15 +43,29 @@ export function ChangesDialog({ folder: { name, owner }, version }: Props) {
   );
 }
 
-export function RollBackDialog({ folder: { name, owner, heads }, version, onDone }: Props & { onDone: () => void }) {
+export function RollBackDialog({ folder, version, onDone }: Props & { onDone: () => void }) {
+  const [{ name, owner, heads }, setSeen] = useState(folder);
   const [head] = heads;
   async function rollBack() {
-    await call('FolderService/RollBackFolder', { folder: name, owner, version: version.id, message: words.wentBack(version.number) });
-    notify(`${words.wentBack(version.number)}.`);
-    onDone();
+    const message = words.wentBack(version.number);
+    const expectedHeads = heads.map(({ id }) => id);
+    try {
+      await callOnce('FolderService/RollBackFolder', { folder: name, owner, version: version.id, message, expectedHeads });
+    } catch (error) {
+      if (!hasCause(error, 'VERSION_CONFLICT')) throw error;
+      setSeen((await call('FolderService/ListFolderVersions', { folder: name, owner, pageSize: 1 })).folder ?? folder);
+      return STAY_OPEN;
+    }
+    notify(`${message}.`);
+    return onDone();
   }
   return (
     <FormDialog title={words.backTitle(version.number)} attempt={text.attempts.rollBack} confirm={words.backConfirm} action={rollBack}>
+      {heads !== folder.heads && (
+        <Notice tone="warning" role="alert">
+          {text.folder.changedMeanwhile}
+        </Notice>
+      )}
       <p>{words.backMeaning}</p>
       {heads.length > 1 && <Notice tone="warning">{words.backChooses}</Notice>}
       {head?.pinned && <Differences from={head.cid} to={version.cid} />}

@@ -1,11 +1,12 @@
 import { useLocation } from 'preact-iso';
 import { toError } from '../api/ApiError';
 import { call, type Input } from '../api/client';
+import { callOnce } from '../api/lostAnswers';
 import type { FolderStep, Pin } from '../api/schema';
 import { findCid, links } from '../links';
 import { mayPin, seesCluster, settings } from '../state/cluster';
 import { text } from '../text';
-import { openDialog } from '../ui/Dialog';
+import { currentDialog, queueDialog, whenDialogEnds } from '../ui/Dialog';
 import { reportFailure } from '../work/work';
 import { NameDialog } from './NameDialog';
 
@@ -17,7 +18,7 @@ export interface Target {
   cid: string;
   directory: string;
   /** Lets the page follow the newest version, if the user is still on it. */
-  follow: () => void;
+  follow?: () => void;
 }
 
 /** Calls a function with the target of a change. A pin whose name does not select it is given one first. */
@@ -27,7 +28,10 @@ export type Manager = (proceed: (target: Target) => void) => void;
 export const ownName = () => (seesCluster.value ? '' : settings.value?.caller?.user);
 
 export const change = (folder: string, steps: Input<FolderStep>[], message: string) =>
-  call('FolderService/ChangeFolder', { folder, steps, message });
+  callOnce('FolderService/ChangeFolder', { folder, steps, message });
+
+/** Returns the condition that a directory still exists. A step would otherwise create it again after another user has moved it. */
+export const requireDirectory = (path: string) => (path ? [{ path, directory: true }] : []);
 
 /** Returns the reason why the caller cannot change the files of a pin, if there is one. */
 export function findObstacle({ folder, editable, type }: Pin) {
@@ -55,8 +59,13 @@ export function useManager(pin: Pin, directory: string): Manager | undefined {
       proceed({ folder, cid: pin.cid, directory, follow });
     }
     async function run() {
-      const name = await findName(pin);
-      if (name === undefined) openDialog(<NameDialog pin={pin} onNamed={start} />);
+      let name = await findName(pin);
+      // An earlier drop may be asking for the name.
+      while (name === undefined && currentDialog.peek()) {
+        await whenDialogEnds();
+        name = await findName(await call('PinService/GetPin', { cid: pin.cid }));
+      }
+      if (name === undefined) await queueDialog(<NameDialog pin={pin} onNamed={start} />);
       else start(name);
     }
     run().catch((error) => reportFailure(text.folder.attempts.change, toError(error), run));

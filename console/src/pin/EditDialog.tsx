@@ -2,15 +2,17 @@ import { fromPin, toOptions } from '../add/draft';
 import { OptionFields } from '../add/OptionFields';
 import { call } from '../api/client';
 import type { Pin } from '../api/schema';
+import { date } from '../format';
 import { text } from '../text';
 import { FormDialog } from '../ui/FormDialog';
+import { Notice } from '../ui/Status';
 import { useForm } from '../ui/useForm';
 
 const FIELD_GROUPS = [['name'], ['minCopies', 'maxCopies'], ['expireTime']] as const;
 
-/** Sends only the options and the metadata keys that were edited. */
+/** Edits the caller's own options, and sends only the options and the metadata keys that were changed. */
 export function EditDialog({ pin }: { pin: Pin }) {
-  const form = useForm(fromPin(pin));
+  const form = useForm(fromPin(pin.ownOptions ?? pin));
 
   async function save() {
     const [{ metadata: old, ...before }, { metadata, ...after }] = [toOptions(form.original), toOptions(form.values)];
@@ -29,6 +31,11 @@ export function EditDialog({ pin }: { pin: Pin }) {
 
   return (
     <FormDialog title={text.pin.editTitle} attempt={text.attempts.save} confirm={text.save} action={save}>
+      {pin.ownOptions && (
+        <Notice tone="neutral">
+          {text.pin.inForce(text.options.range(pin.minCopies, pin.maxCopies), pin.expireTime && date(pin.expireTime))}
+        </Notice>
+      )}
       <OptionFields draft={form.values} onChange={form.update} />
     </FormDialog>
   );

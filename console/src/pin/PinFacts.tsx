@@ -8,6 +8,7 @@ import { UserText } from '../ui/UserText';
 import { Absent, PinLink, Tags, Time } from '../ui/values';
 
 export function PinFacts({ pin }: { pin: Pin }) {
+  const own = pin.ownOptions;
   const size = Number(pin.status?.sizeBytes);
   const owner = list(pin.owners) || pin.author;
   const metadata = Object.entries(pin.metadata);
@@ -35,6 +36,12 @@ export function PinFacts({ pin }: { pin: Pin }) {
         <Fact title={text.columns.expires}>
           <Time value={pin.expireTime} absent={text.never} />
         </Fact>
+        {own && <Fact title={text.pin.ownCopies}>{text.options.range(own.minCopies, own.maxCopies)}</Fact>}
+        {own && (
+          <Fact title={text.pin.ownExpiry}>
+            <Time value={own.expireTime} absent={text.never} />
+          </Fact>
+        )}
         <Fact title={text.columns.metadata}>{metadata.length > 0 ? <Tags entries={metadata} /> : none}</Fact>
         <Fact title={text.options.origins}>
           {pin.origins.length > 0

@@ -1,5 +1,5 @@
 import { ArchiveRestore } from 'lucide';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { shortId, visible } from '../format';
 import { mayPin, seesCluster } from '../state/cluster';
 import { useCall } from '../state/useCall';
@@ -74,6 +74,11 @@ export function RemovedPinsPage() {
   const request = { query: filter, owner: owner.trim(), newestFirst: true, pageSize: 100, pageToken: pages.token };
   const list = useCall('RemovedPinService/ListRemovedPins', request, filter || owner ? 120_000 : 15_000);
   const rows = list.data?.removedPins.filter(isRoot) ?? [];
+  // A restore or a purge can empty the last page, which says nothing about the pages before it.
+  const isPastEnd = list.data !== undefined && rows.length === 0 && !list.data.nextPageToken && pages.tokens.length > 0;
+  useLayoutEffect(() => {
+    if (isPastEnd) pages.setTokens(pages.tokens.slice(0, -1));
+  }, [isPastEnd, pages.token]);
   // Only rows in view count, so a filter or another page cannot hide what is restored or purged.
   const ticked = rows.filter((row) => chosen.has(keyOf(row)));
   const items = ticked.flatMap(toItems);

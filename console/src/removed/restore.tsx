@@ -3,6 +3,7 @@ import { call } from '../api/client';
 import { BulkDialog } from '../bulk/BulkDialog';
 import { ItemList, ItemNotice } from '../bulk/ItemList';
 import { startBulk } from '../bulk/startBulk';
+import { MAX_CIDS } from '../pins/useStatuses';
 import { useTask } from '../state/useCall';
 import { text } from '../text';
 import { openDialog } from '../ui/Dialog';
@@ -13,12 +14,25 @@ const words = text.restore;
 export const checkRestores = (items: Item[], signal?: AbortSignal) =>
   checkBatches(items, (part) => call('RemovedPinService/BatchCheckRestores', toBatch(part), signal), signal);
 
+/** Finds the pins that are back. The check of an unpin tells that also for the pins of one user. */
+async function recall(part: Item[], wasSent: boolean) {
+  if (!wasSent) return [];
+  const { results } = await call('PinService/BatchCheckUnpins', toBatch(part));
+  const stored = new Set<string>();
+  for (let start = 0; start < part.length; start += MAX_CIDS) {
+    const { statuses } = await call('PinService/BatchGetPinStatuses', { cids: toBatch(part.slice(start, start + MAX_CIDS)).cids });
+    for (const { cid, goodCopies } of statuses) if (goodCopies > 0) stored.add(cid);
+  }
+  return results.map((result, i) => (result.error ? undefined : { ...result, contentUnconfirmed: !stored.has(part[i]?.cid ?? '') }));
+}
+
 const startRestore = (items: Item[]) =>
   startBulk(
     {
       title: words.running,
       attempt: text.attempts.restore,
       send: (part) => call('RemovedPinService/BatchRestorePins', toBatch(part)),
+      recall,
       describe: (done) => words.done(done.length, done.filter(({ result }) => result.contentUnconfirmed).length),
     },
     items,

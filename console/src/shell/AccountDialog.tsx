@@ -1,4 +1,5 @@
 import { LogOut } from 'lucide';
+import { useEffect } from 'preact/hooks';
 import { signOut, token } from '../api/session';
 import { links } from '../links';
 import { mayPin, settings } from '../state/cluster';
@@ -6,11 +7,26 @@ import { shortcuts, theme } from '../state/preferences';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { Button } from '../ui/Button';
-import { closeDialog, InfoDialog } from '../ui/Dialog';
+import { closeDialog, InfoDialog, openDialog } from '../ui/Dialog';
+import { FormDialog } from '../ui/FormDialog';
 import { Checkbox, Select } from '../ui/fields';
+import { askOtherTabs, isWorkingElsewhere } from '../work/unfinished';
+import { isWorking } from '../work/work';
 import { sections } from './Navigation';
 
+function confirmSignOut() {
+  if (!isWorking() && !isWorkingElsewhere.value) return signOut();
+  const words = text.account;
+  openDialog(
+    <FormDialog isDangerous title={words.signOutTitle} attempt={words.signOut} confirm={words.signOut} action={async () => signOut()}>
+      <p>{words.breaksOff(!isWorking())}</p>
+    </FormDialog>,
+  );
+}
+
 export function AccountDialog() {
+  // Signing out ends the session in all tabs.
+  useEffect(askOtherTabs, []);
   const { user = '', role = '' } = settings.value?.caller ?? {};
   const hasKey = useCall('UserService/GetCaller', {}).data?.key !== undefined;
   const keys = [
@@ -51,7 +67,7 @@ export function AccountDialog() {
           </a>
         )}
         {token.value && (
-          <Button icon={LogOut} onClick={signOut}>
+          <Button icon={LogOut} onClick={confirmSignOut}>
             {text.account.signOut}
           </Button>
         )}

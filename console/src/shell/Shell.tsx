@@ -5,10 +5,10 @@ import { isFollower } from '../state/cluster';
 import { isLocked } from '../state/polling';
 import { useScrollRestoration } from '../state/visits';
 import { text } from '../text';
-import { closeDialog, DialogHost } from '../ui/Dialog';
+import { closePageDialog, DialogHost } from '../ui/Dialog';
 import { Notice } from '../ui/Status';
 import { Toast } from '../ui/Toast';
-import { OwnSecretDialog } from '../users/SecretDialog';
+import { SecretDialog } from '../users/SecretDialog';
 import { Tray } from '../work/Tray';
 import { ConnectionBanner } from './ConnectionBanner';
 import { Navigation } from './Navigation';
@@ -25,7 +25,7 @@ export function Shell() {
   useShortcuts();
   useFocusKeeper();
   useScrollRestoration();
-  useLayoutEffect(closeDialog, [url]);
+  useLayoutEffect(closePageDialog, [url]);
   // While the console is locked, the pages have no data but keep what was typed.
   return (
     <div class="shell" hidden={isLocked.value}>
@@ -42,7 +42,7 @@ export function Shell() {
       <Tray />
       {dropHint && <div class="drop-cover">{dropHint}</div>}
       <DialogHost />
-      <OwnSecretDialog />
+      <SecretDialog />
       <Toast />
     </div>
   );

@@ -4,15 +4,14 @@ import type { Entry } from '../add/files';
 import { useDropTarget } from '../add/useFileDrop';
 import type { Site } from '../api/schema';
 import { text } from '../text';
-import { currentDialog, openDialog } from '../ui/Dialog';
+import { queueDialog } from '../ui/Dialog';
 import { Icon } from '../ui/Icon';
 import { PublishDialog } from './PublishDialog';
 
 /** While this is shown, files that are dropped anywhere on the page are meant for the site. */
 export function PublishZone({ site }: { site: Site }) {
   function take(entries: Entry[]) {
-    // An open dialog would lose what was typed into it.
-    if (entries.length > 0 && !currentDialog.value) openDialog(<PublishDialog site={site} chosen={entries} />);
+    if (entries.length > 0) void queueDialog(<PublishDialog site={site} chosen={entries} />);
   }
   useDropTarget({ hint: text.sites.dropNow, take });
   return (

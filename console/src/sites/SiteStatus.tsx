@@ -2,10 +2,13 @@ import type { Site, SiteVersion } from '../api/schema';
 import { text } from '../text';
 import { Notice, Status } from '../ui/Status';
 import { UserText } from '../ui/UserText';
-import { findWork } from '../work/work';
+import { findWork, type Work } from '../work/work';
 import { Findings } from './Findings';
 
 const words = text.sites.states;
+
+/** The ID of the newest version when a work began. Once the site has a later one, the state of that counts, and not the work's error. */
+export const latestBefore = new WeakMap<Work, string | undefined>();
 
 export const isWaiting = (version?: SiteVersion) => version?.state === 'SITE_VERSION_STATE_WAITING';
 export const hasFailed = (version?: SiteVersion) => version?.state === 'SITE_VERSION_STATE_FAILED';
@@ -25,7 +28,7 @@ export function SiteStatus({ site: { id, served, latest, conflicts } }: { site: 
   // The peer knows nothing of a version that this tab is still uploading, or has failed to upload.
   const work = findWork('publish', id);
   if (isWaiting(update) || work?.needsPage) return <Status tone="busy">{words.publishing}</Status>;
-  if (hasFailed(update) || work?.report.value?.error)
+  if (hasFailed(update) || (work?.report.value?.error && latestBefore.get(work) === latest?.id))
     return <Status tone={served ? 'warning' : 'bad'}>{served ? words.updateFailed : words.failed}</Status>;
   return served ? <Status tone="good">{words.live}</Status> : <Status tone="neutral">{words.empty}</Status>;
 }

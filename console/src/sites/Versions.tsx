@@ -20,7 +20,7 @@ import { UserText } from '../ui/UserText';
 import { Absent, Time } from '../ui/values';
 import { findWork } from '../work/work';
 import { Findings } from './Findings';
-import { addVersion } from './publish';
+import { makeLive } from './publish';
 import { isLink } from './SiteAddress';
 import { VersionStatus } from './SiteStatus';
 
@@ -54,20 +54,12 @@ function Actions({ site, mayPublish, version }: Props & { version: SiteVersion }
         </a>
       )}
       {mayPublish && version.state === 'SITE_VERSION_STATE_PREVIEW' && version.cid !== site.served?.cid && (
-        <Button
-          icon={Rocket}
-          isBlocked={isBusy}
-          onClick={() => addVersion(site, text.attempts.promote, () => call('SiteService/PromoteSite', request))}
-        >
+        <Button icon={Rocket} isBlocked={isBusy} onClick={() => makeLive(site, version)}>
           {words.promote}
         </Button>
       )}
       {mayPublish && version.state === 'SITE_VERSION_STATE_LIVE' && version.cid !== site.served?.cid && (
-        <Button
-          icon={Undo2}
-          isBlocked={isBusy}
-          onClick={() => addVersion(site, text.attempts.rollBack, () => call('SiteService/RollBackSite', request))}
-        >
+        <Button icon={Undo2} isBlocked={isBusy} onClick={() => makeLive(site, version)}>
           {words.rollBack}
         </Button>
       )}

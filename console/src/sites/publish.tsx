@@ -1,17 +1,18 @@
 import { EMPTY_DRAFT, toOptions } from '../add/draft';
-import { type Entry, topNames, totalBytes } from '../add/files';
+import { type Entry, suggestName, topNames, totalBytes } from '../add/files';
 import { checkUpload, sendFiles } from '../add/transfer';
 import { hasStatus, toError } from '../api/ApiError';
 import { toAddUrl } from '../api/add';
 import { call } from '../api/client';
+import { untilAnswered } from '../api/lostAnswers';
 import type { PublishSiteRequest, Site, SiteVersion } from '../api/schema';
 import { links } from '../links';
 import { refresh } from '../state/polling';
 import { text } from '../text';
 import { UserText } from '../ui/UserText';
-import { type Control, type Report, startWork } from '../work/work';
+import { type Control, type Job, type Report, startWork } from '../work/work';
 import { Findings } from './Findings';
-import { hasFailed, isWaiting } from './SiteStatus';
+import { hasFailed, isWaiting, latestBefore } from './SiteStatus';
 
 const words = text.sites;
 const MAX_FINDINGS = 3;
@@ -71,13 +72,31 @@ async function follow(site: Site, added: SiteVersion, { signal, show, proceed }:
   return toReport(site, version, added.unchanged);
 }
 
+/** Has the peer add a version with a content. After a lost answer it first looks for that version, which another may have followed. */
+function addOnce(site: Site, cid: string, add: () => Promise<SiteVersion>) {
+  const isNew = (version: SiteVersion) => version.cid === cid && Number(version.number) > Number(site.latest?.number ?? 0);
+  let wasSent = false;
+  return untilAnswered(async () => {
+    const made = wasSent && (await call('SiteService/ListSiteVersions', { name: site.id })).versions.find(isNew);
+    wasSent = true;
+    return made || add();
+  });
+}
+
 /** Adds a version as a work, which ends when that version is live or has failed. */
-export function addVersion(site: Site, attempt: string, add: (control: Control) => Promise<SiteVersion>, kind = 'publish') {
+function addVersion(site: Site, job: Pick<Job, 'attempt' | 'kind' | 'upload'>, add: (control: Control) => Promise<SiteVersion>) {
   async function run(control: Control) {
     control.show({ stage: 'final' });
     return follow(site, await add(control), control);
   }
-  return startWork({ kind, subject: site.id, title: words.publishing(site.name), attempt, run });
+  latestBefore.set(startWork({ kind: 'publish', subject: site.id, title: words.publishing(site.name), run, ...job }), site.latest?.id);
+}
+
+/** Makes a kept version or a preview live. */
+export function makeLive(site: Site, { id, cid, preview }: SiteVersion) {
+  const method = preview ? 'SiteService/PromoteSite' : 'SiteService/RollBackSite';
+  const attempt = preview ? text.attempts.promote : text.attempts.rollBack;
+  addVersion(site, { attempt }, () => addOnce(site, cid, () => call(method, { name: site.id, version: id })));
 }
 
 export function startPublish(shown: Site, entries: Entry[], choices: Choices) {
@@ -89,9 +108,10 @@ export function startPublish(shown: Site, entries: Entry[], choices: Choices) {
     const pin = toOptions({ ...EMPTY_DRAFT, name: site.upload?.name ?? site.name, expiry: site.upload?.ttl ?? '' });
     // With the base, the owner is not charged again for the files that have stayed the same.
     const url = toAddUrl({ ...pin, ...toCopies(site) }, '', !findFolder(entries), site.upload?.base);
-    const cid = await sendFiles(url, entries, control, control.show);
+    const { cid } = await sendFiles(url, entries, control, control.show);
     await control.proceed();
-    return call('SiteService/PublishSite', { ...choices, name: site.id, cid, endUpload: true });
+    return addOnce(site, cid, () => call('SiteService/PublishSite', { ...choices, name: site.id, cid, endUpload: true }));
   }
-  addVersion(shown, words.couldNotPublish(shown.name), add, choices.preview ? 'preview' : 'publish');
+  const upload = { name: suggestName(entries), href: links.site(shown.id) };
+  addVersion(shown, { attempt: words.couldNotPublish(shown.name), kind: choices.preview ? 'preview' : 'publish', upload }, add);
 }

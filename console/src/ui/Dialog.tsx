@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals';
-import type { ComponentChildren, VNode } from 'preact';
+import { type ComponentChildren, cloneElement, type VNode } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { isLocked } from '../state/polling';
 import { text } from '../text';
@@ -13,6 +13,34 @@ export const openDialog = (dialog: VNode) => {
 export const closeDialog = () => {
   currentDialog.value = null;
 };
+
+/** Completes when the open dialog, if there is one, has been closed or replaced. */
+export const whenDialogEnds = () =>
+  new Promise<void>((resolve) => {
+    const open = currentDialog.peek();
+    if (!open) return resolve();
+    const stop = currentDialog.subscribe((dialog) => {
+      if (dialog === open) return;
+      stop();
+      resolve();
+    });
+  });
+
+let queued: VNode | undefined;
+
+/** Opens a dialog about dropped files, which would be lost with it. So it waits for its turn, and outlasts a change of the page. */
+export async function queueDialog(dialog: VNode, signal?: AbortSignal) {
+  while (currentDialog.peek()) await whenDialogEnds();
+  signal?.throwIfAborted();
+  // The key keeps it from inheriting the fields of the dialog before it.
+  queued = cloneElement(dialog, { key: {} });
+  openDialog(queued);
+}
+
+export function closePageDialog() {
+  if (currentDialog.peek() !== queued) closeDialog();
+}
+
 export const DialogHost = () => currentDialog.value;
 
 interface Props {

@@ -6,6 +6,9 @@ import { closeDialog, currentDialog, Dialog } from './Dialog';
 import { Failure } from './Failure';
 import { useAction } from './useAction';
 
+/** The result of an action whose dialog shows something new, and asks again. */
+export const STAY_OPEN = Symbol();
+
 interface Props {
   title: ComponentChildren;
   children: ComponentChildren;
@@ -25,8 +28,7 @@ export function FormDialog({ title, children, attempt, confirm, isDangerous, isB
   const retry = () => isBlocked || form.current?.requestSubmit();
   const { run, isBusy, error } = useAction(async () => {
     const own = currentDialog.value;
-    await action();
-    if (currentDialog.value === own) closeDialog();
+    if ((await action()) !== STAY_OPEN && currentDialog.value === own) closeDialog();
   }, attempt);
   return (
     <Dialog title={title} isRequired={isBusy}>

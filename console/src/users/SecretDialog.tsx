@@ -8,7 +8,7 @@ import { isLocked } from '../state/polling';
 import { text } from '../text';
 import { Button } from '../ui/Button';
 import { Copyable } from '../ui/Copyable';
-import { Dialog, InfoDialog, openDialog } from '../ui/Dialog';
+import { Dialog } from '../ui/Dialog';
 import { Checkbox, TextField } from '../ui/fields';
 import { Notice } from '../ui/Status';
 
@@ -37,24 +37,18 @@ function Secret({ secret, unprotectedPeers }: CreateKeyResponse) {
 
 const titleOf = ({ key }: CreateKeyResponse) => text.keys.createTitle(key?.user ?? '');
 
-/** A key without which its user would be locked out. Its dialog outlasts Escape and Back, unlike the others. */
-const unstored = signal<CreateKeyResponse | undefined>(undefined);
+type NewKey = CreateKeyResponse & { isOwn: boolean };
+
+/** A key of which this page has the only copy. Its dialog outlasts Escape and Back, unlike the others. */
+const unstored = signal<NewKey | undefined>(undefined);
 
 /** Shows a new key. If it is the caller's own from now on, the console signs in with it and asks whether it is stored. */
 export function showSecret(created: CreateKeyResponse, isOwn: boolean) {
-  if (isOwn) {
-    unstored.value = created;
-    signIn(created.secret);
-  } else {
-    openDialog(
-      <InfoDialog title={titleOf(created)}>
-        <Secret {...created} />
-      </InfoDialog>,
-    );
-  }
+  unstored.value = { ...created, isOwn };
+  if (isOwn) signIn(created.secret);
 }
 
-function StoreDialog(created: CreateKeyResponse) {
+function StoreDialog({ isOwn, ...created }: NewKey) {
   const [isStored, setStored] = useState(false);
   useEffect(() => {
     const warn = (event: Event) => isLocked.value || event.preventDefault();
@@ -68,12 +62,14 @@ function StoreDialog(created: CreateKeyResponse) {
     <Dialog title={titleOf(created)} isRequired>
       <div class="stack">
         <Secret {...created} />
-        <div>
-          <Checkbox label={text.keys.stored} value={isStored} onChange={setStored} />
-          <p class="muted">{text.keys.needed}</p>
-        </div>
+        {isOwn && (
+          <div>
+            <Checkbox label={text.keys.stored} value={isStored} onChange={setStored} />
+            <p class="muted">{text.keys.needed}</p>
+          </div>
+        )}
         <div class="row end closing">
-          <Button isBlocked={!isStored} onClick={close}>
+          <Button isBlocked={isOwn && !isStored} onClick={close}>
             {text.close}
           </Button>
         </div>
@@ -82,4 +78,4 @@ function StoreDialog(created: CreateKeyResponse) {
   );
 }
 
-export const OwnSecretDialog = () => (unstored.value ? <StoreDialog {...unstored.value} /> : null);
+export const SecretDialog = () => (unstored.value ? <StoreDialog {...unstored.value} /> : null);

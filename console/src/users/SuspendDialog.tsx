@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { hasCause } from '../api/ApiError';
 import { call } from '../api/client';
-import { peerName } from '../state/cluster';
+import { peerName, settings } from '../state/cluster';
 import { useCall } from '../state/useCall';
 import { text } from '../text';
 import { FormDialog } from '../ui/FormDialog';
@@ -24,6 +24,7 @@ export function SuspendDialog({ name }: { name: string }) {
       action={() => call('UserService/SuspendUser', { name, force })}
     >
       <p>{text.users.suspendMeaning}</p>
+      {name === settings.value?.caller?.user && <Notice tone="warning">{text.users.suspendsSelf}</Notice>}
       <Loaded query={preview}>
         {({ expiringCount, expiringPins, unconfirmedPeers }) => (
           <>

@@ -6,7 +6,7 @@ import { Bar } from '../ui/Bar';
 import { Button } from '../ui/Button';
 import { Failure } from '../ui/Failure';
 import { Notice } from '../ui/Status';
-import { type Progress, type Report, type Work, works } from './work';
+import { type Progress, type Question, type Report, type Work, works } from './work';
 
 export const Gauge = ({ fraction, detail }: Progress) => (
   <div class="gauge">
@@ -15,7 +15,21 @@ export const Gauge = ({ fraction, detail }: Progress) => (
   </div>
 );
 
+function Asking({ work, question: { content, buttons } }: { work: Work; question: Question }) {
+  const actions = [...buttons, { label: text.cancel, choose: work.stop }].map(({ label, choose }) => (
+    <Button key={label} onClick={choose}>
+      {label}
+    </Button>
+  ));
+  return (
+    <Notice tone="warning" role="alert" actions={actions}>
+      {content}
+    </Notice>
+  );
+}
+
 function Running({ work }: { work: Work }) {
+  if (work.question.value) return <Asking work={work} question={work.question.value} />;
   const progress = work.progress.value;
   return (
     <Notice tone="busy" actions={!progress.stage && <Button onClick={work.stop}>{text.cancel}</Button>}>

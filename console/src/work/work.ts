@@ -28,6 +28,19 @@ export interface Control {
   show: (progress: Progress) => void;
   /** Must be awaited before each further request. It waits while nobody is signed in, so that no step runs as another user. */
   proceed: () => Promise<void>;
+  /** Asks in the tray, where a question takes no focus from other work. Returns the key of the chosen button, and throws on Cancel. */
+  ask: <Answer extends string>(content: ComponentChildren, answers: Record<Answer, string>) => Promise<Answer>;
+}
+
+export interface Question {
+  content: ComponentChildren;
+  buttons: { label: string; choose: () => void }[];
+}
+
+/** Files that a job sends, with the page on which they can be chosen again. */
+export interface Upload {
+  name: string;
+  href: string;
 }
 
 export interface Job {
@@ -35,6 +48,8 @@ export interface Job {
   kind?: string;
   /** What the job works on. Its start dismisses the earlier reports about the same subject. */
   subject?: string;
+  /** Lets the tab say after a reload that the job has not ended. */
+  upload?: Upload;
   title: ComponentChildren;
   attempt: string;
   /** Does the job, and on "Try again" the rest of it. Without a report, the work just disappears. */
@@ -59,6 +74,7 @@ export class Work {
   readonly progress = signal<Progress>({});
   /** Absent while the work runs. */
   readonly report = signal<Report | undefined>(undefined);
+  readonly question = signal<Question | undefined>(undefined);
   /** Completes when the present attempt has ended, in whichever way. */
   ended = Promise.resolve();
   private running = new AbortController();
@@ -81,6 +97,17 @@ export class Work {
     works.value = works.value.filter((work) => work !== this);
   };
 
+  private ask: Control['ask'] = <Answer extends string>(content: ComponentChildren, answers: Record<Answer, string>) =>
+    new Promise<Answer>((resolve, reject) => {
+      const { signal } = this.running;
+      signal.throwIfAborted();
+      signal.addEventListener('abort', () => reject(signal.reason));
+      const buttons = (Object.keys(answers) as Answer[]).map((key) => ({ label: answers[key], choose: () => resolve(key) }));
+      this.question.value = { content, buttons };
+    }).finally(() => {
+      this.question.value = undefined;
+    });
+
   private async run() {
     this.running = new AbortController();
     const { signal } = this.running;
@@ -90,7 +117,7 @@ export class Work {
     show({});
     this.report.value = undefined;
     const report = await this.job
-      .run({ signal, show, proceed: whenUnlocked })
+      .run({ signal, show, proceed: whenUnlocked, ask: this.ask })
       .catch((error): Report | undefined => (signal.aborted ? undefined : { tone: 'bad', error: toError(error) }));
     if (report) this.report.value = report;
     else this.dismiss();
@@ -100,7 +127,8 @@ export class Work {
 
 export function startWork(job: Job) {
   const work = new Work(job);
-  const isOutdated = (other: Work) => job.subject && other.job.subject === job.subject && other.report.value;
+  const isSameUpload = ({ upload }: Job) => upload && upload.name === job.upload?.name && upload.href === job.upload.href;
+  const isOutdated = (other: Work) => ((job.subject && other.job.subject === job.subject) || isSameUpload(other.job)) && other.report.value;
   works.value = [...works.value.filter((other) => !isOutdated(other)), work];
   work.start();
   return work;
@@ -116,7 +144,9 @@ export function reportFailure(attempt: string, error: Error, retry: () => Promis
 export const findWork = (kind: string, subject?: string) =>
   works.value.findLast(({ job }) => job.kind === kind && (!subject || job.subject === subject));
 
+export const isWorking = () => works.value.some((work) => work.needsPage);
+
 // A locked console reloads to drop what the last caller has left, which no question may prevent.
 addEventListener('beforeunload', (event) => {
-  if (!isLocked.value && works.value.some((work) => work.needsPage)) event.preventDefault();
+  if (!isLocked.value && isWorking()) event.preventDefault();
 });

@@ -30,6 +30,10 @@ public sealed class ConsoleTab : IAsyncDisposable
 
     public ILocator PinNames => Page.Locator("td.pin-name");
 
+    public ILocator EntryNames => Page.Locator(".entries a");
+
+    public ILocator Tray => Page.Locator(".tray");
+
     /// <summary>The open dialog, or without one the page.</summary>
     private ILocator Front => Page.Locator("body, dialog[open]").Last;
 
@@ -91,6 +95,33 @@ public sealed class ConsoleTab : IAsyncDisposable
         var data = new { items = Array.Empty<object>(), files = new[] { path }, dragOperationsMask = 1 };
         foreach (var type in (string[])["dragEnter", "dragOver", "drop"])
             await session.SendAsync("Input.dispatchDragEvent", new() { ["type"] = type, ["x"] = 600, ["y"] = 500, ["data"] = data });
+    }
+
+    /// <summary>Holds back the next request to a URL that an action causes.</summary>
+    public async Task<IRoute> HoldAsync(string url, Func<Task> act)
+    {
+        var held = new TaskCompletionSource<IRoute>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Page.RouteAsync(url, route => held.TrySetResult(route) ? Task.CompletedTask : route.FallbackAsync());
+        await act();
+        return await held.Task.WaitAsync(BrowserFixture.Timeout);
+    }
+
+    /// <summary>Lets the peer execute the next request to a URL whose body matches, and drops its answer.</summary>
+    public async Task LoseAnswerAsync(string url, Func<string, bool>? matches = null)
+    {
+        var isLost = false;
+        await Page.RouteAsync(url, async route =>
+        {
+            if (isLost || matches?.Invoke(route.Request.PostData ?? "") == false)
+            {
+                await route.FallbackAsync();
+                return;
+            }
+
+            isLost = true;
+            await route.FetchAsync();
+            await route.AbortAsync();
+        });
     }
 
     public async Task SearchAsync(string text)
