@@ -716,7 +716,8 @@ export const text = {
     history: 'History',
     editTitle: 'Edit pin',
     inForce: (range: string, end?: string) =>
-      `These are your own options. Others keep this content too, so in force are: copies ${range}, ${end ? `expires ${end}` : 'no expiry'}.`,
+      'These are your own options. Others keep this content too, and the strongest wish counts. ' +
+      `In force now: copies ${range}, ${end ? `expiry ${end}` : 'no expiry'}.`,
     ownCopies: "Administrator's copies",
     ownExpiry: "Administrator's expiry",
     verify: 'Verify now',

@@ -34,7 +34,7 @@ public sealed partial class TaskTests
         await Tab.SeeAsync("deed.txt is pinned.");
         await Tab.TypeAsync("Or pin content that is already on IPFS", cid);
         await Tab.PressAsync("Pin");
-        await Tab.SeeAsync("Added 1 pin.");
+        await Tab.SeeAsync("deed.txt was pinned already.");
 
         var pin = await Peer.CallAsync("PinService/GetPin", new { cid });
         Assert.Equal(("Title deed", "B12"), ((string?)pin["name"], (string?)pin["metadata"]!["shelf"]));
