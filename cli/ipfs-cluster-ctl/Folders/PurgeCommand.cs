@@ -65,7 +65,10 @@ internal static class PurgeCommand
         request.DryRun = false;
         request.ExpectedVersion = planned.Version?.Id ?? string.Empty;
         var done = await context.Client.CallAsync<PurgeFolderPathsResponse>(request, cancellationToken);
-        var text = $"Versions removed: {done.Purged.Count + done.OtherPins.Count}. The folder is now {done.Version?.Cid}.\n";
+        var isKept = done.Purged.Select(static version => version.Cid).Concat(done.OtherPins)
+            .ToLookup(done.StillPinned.ToHashSet().Contains);
+        var kept = isKept[true].Any() ? $" Still pinned for another name or user: {isKept[true].Count()}." : "";
+        var text = $"Versions removed: {isKept[false].Count()}.{kept} The folder is now {done.Version?.Cid}.\n";
         await ApiCommand.PrintAsync(invocation, context, done, text);
         await FolderChange.NoteAsync(invocation, done.Warnings);
         if (done.Warnings.Count > 0)

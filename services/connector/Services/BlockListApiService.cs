@@ -21,4 +21,10 @@ public sealed class BlockListApiService(KuboClient kubo, IBlockStore store, Bloc
                 await responseStream.WriteAsync(new() { Cids = { page.Select(static cid => cid.ToByteString()) } }, ended);
             return true;
         });
+
+    /// <inheritdoc/>
+    public override Task<BlockDescriptions> DescribeBlocks(BlockList request, ServerCallContext context) => GrpcErrors.MapAsync(
+        context,
+        application,
+        ended => new BlockDescriber(kubo, table).DescribeAsync(request.Cids.Select(static cid => cid.ToCid()), ended));
 }

@@ -54,6 +54,15 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
     /// <summary>The pins that the caller had of the committed roots before, without the parts of sharded content.</summary>
     public List<Api.ExistingPin> Existing { get; } = [];
 
+    /// <summary>Whether the commit of a folder's version has made the pin of its root.</summary>
+    public bool HasStaged { get; private set; }
+
+    /// <summary>The destinations of the open upload.</summary>
+    public IReadOnlyList<ByteString> Peers => Destinations.Peers;
+
+    /// <summary>The destinations that have received all blocks so far.</summary>
+    public IEnumerable<ByteString> Receivers => Peers.Except(Destinations.Failures.Select(static failure => failure.Peer));
+
     private BlockStreamer Destinations => _destinations ?? throw new InvalidOperationException("the upload is not open");
 
     private CommitService.CommitServiceClient Commits => new(peer.Consensus);
@@ -158,6 +167,7 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
             throw await FailureList.CreateErrorAsync(peer, summary, "; ", Destinations.Failures, cancellationToken);
         }
 
+        HasStaged = response.IsStaged;
         Existing.AddRange(response.Pin is { Existing: { } earlier, Type: PinType.Data or PinType.Meta } ? [earlier] : response.Existing);
 
         // A saved pin may have expired, or may have been denied, during its upload.

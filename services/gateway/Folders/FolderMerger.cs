@@ -87,7 +87,7 @@ internal sealed class FolderMerger(ServiceClients peer, MergeFolderRequest reque
         }
     }
 
-    /// <summary>What one head has changed since it parted from the other.</summary>
+    /// <summary>The paths that one head has changed since it parted from the other.</summary>
     private sealed class Side(IEnumerable<string> paths, IReadOnlyList<string> purgedDirectories)
     {
         private readonly ChangedPaths _named = new(paths);

@@ -86,6 +86,7 @@ internal sealed class PathPurger(ServiceClients peer, FolderChanger changer, Pur
             Purged = { purged.Versions },
             OtherPins = { found.OtherPins.Where(found.Roots.Contains).Select(static pin => $"{pin}") },
             RemovedPins = { purged.RemovedPins },
+            StillPinned = { purged.StillPinned },
             Uploads = { discarded.Uploads },
             Warnings = { _warnings.Distinct().Concat(purged.Warnings) },
         };

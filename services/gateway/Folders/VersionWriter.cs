@@ -30,16 +30,30 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
     public async Task<Api.ChangeFolderResponse?> WriteAsync(
         BeginChangeRequest request, bool unpin, Func<FolderBase, Task<FolderDraft?>> draftAsync, CancellationToken cancellationToken)
     {
-        for (var conflicts = 0; ; conflicts++)
+        List<SentBlocks> sent = [];
+        try
         {
-            var start = await _calls.BeginAsync(new(request) { Conflicts = conflicts }, cancellationToken);
-            try
+            for (var conflicts = 0; ; conflicts++)
             {
-                return await AttemptAsync(start, unpin, draftAsync, cancellationToken);
+                var start = await _calls.BeginAsync(new(request) { Conflicts = conflicts }, cancellationToken);
+                try
+                {
+                    return await AttemptAsync(start, unpin, draftAsync, sent, cancellationToken);
+                }
+                catch (RpcException error)
+                    when (error.GetCause() == ErrorCause.VersionConflict && start.ByName && conflicts < MaxConflicts)
+                {
+                    // The next beginning fails if the caller has expected the version that is gone.
+                }
             }
-            catch (RpcException error) when (error.GetCause() == ErrorCause.VersionConflict && start.ByName && conflicts < MaxConflicts)
+        }
+        finally
+        {
+            foreach (var (session, version, _) in sent)
             {
-                // The next beginning fails if the caller has expected the version that is gone.
+                await session.DisposeAsync();
+                if (session.HasStaged)
+                    await EndAsync(new() { Name = version.Name, EarlierAttempt = new(version) { IsStaged = true } });
             }
         }
     }
@@ -59,7 +73,8 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
     }
 
     private async Task<Api.ChangeFolderResponse?> AttemptAsync(
-        FolderBase start, bool unpin, Func<FolderBase, Task<FolderDraft?>> draftAsync, CancellationToken cancellationToken)
+        FolderBase start, bool unpin, Func<FolderBase, Task<FolderDraft?>> draftAsync, List<SentBlocks> sent,
+        CancellationToken cancellationToken)
     {
         var version = new NewVersion { Id = start.Id, Name = start.Name, Base = start.Cid, ByName = start.ByName, Unpin = unpin };
         Api.ChangeFolderResponse? response = null;
@@ -69,7 +84,7 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
                 return null;
             version.Root = (await draft.Editor.FinishAsync(cancellationToken)).ToByteString();
             Describe(version, start, draft);
-            response = await CommitAsync(start, version, draft, cancellationToken);
+            response = await CommitAsync(start, version, draft, sent, cancellationToken);
             response.Version ??= version.Root == version.Base ? start.Head : null;
             return response;
         }
@@ -84,13 +99,13 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
         finally
         {
             if (response is null)
-                await EndAsync(version);
+                await EndAsync(new() { Id = version.Id, Name = version.Name });
         }
     }
 
     /// <summary>Sends the new blocks to the holders of the base. Consensus then waits for the copies, and writes the record.</summary>
     private async Task<Api.ChangeFolderResponse> CommitAsync(
-        FolderBase start, NewVersion version, FolderDraft draft, CancellationToken cancellationToken)
+        FolderBase start, NewVersion version, FolderDraft draft, List<SentBlocks> sent, CancellationToken cancellationToken)
     {
         // A file that is put again unchanged heals its damaged copy.
         var root = version.Root.ToCid();
@@ -108,34 +123,54 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
             Sources = { draft.Sources.Select(static source => source.ToByteString()) },
             OnlyRemoves = draft.OnlyRemoves,
             Run = new() { Id = start.Id, TrustsBase = true },
+            EarlierRoots = { sent.Where(static each => each.Session.HasStaged).Select(static each => each.Version.Root) },
         };
         using var open = peer.OpenUploads.BeginRequest(peer.Time);
-        await using var session = new UploadSession(peer, new() { Options = start.Options.ToModel() }, logger);
+        var session = new UploadSession(peer, new() { Options = start.Options.ToModel() }, logger);
+        SentBlocks? kept = null;
+        try
+        {
+            // The root is left out, because whether other users keep it must make no difference.
+            await session.OpenAsync(root: default, start.Holders, cancellationToken);
+            var missing = blocks.FindAll(block => block.Cid == root || !sent.Exists(each => each.Has(block.Cid, session.Peers)));
+            foreach (var block in missing)
+                await session.PutAsync(block, cancellationToken);
+            await session.StoreAsync([root], Coverage.Delta, UploadKind.Unspecified, cancellationToken);
+            version.OutlastsConflict = start.ByName && session.Bytes >= SentBlocks.MinBytes;
+            kept = version.OutlastsConflict ? new(session, version, [.. missing.Select(static block => block.Cid)]) : null;
 
-        // The root is left out, because whether other users keep it must make no difference.
-        await session.OpenAsync(root: default, start.Holders, cancellationToken);
-        foreach (var block in blocks)
-            await session.PutAsync(block, cancellationToken);
-        await session.StoreAsync([root], Coverage.Delta, UploadKind.Unspecified, cancellationToken);
-        var commit = new CommitRequest { Pin = session.CreatePin(root), Size = session.Bytes, Version = request };
-        commit.Sources = new() { Base = start.Cid, Run = request.Run };
-        var response = (await session.CommitAsync(commit, cancellationToken)).Change!;
-        response.SingleCopy = session.HasSingleCopy;
-        if (session.HasSingleCopy)
-            response.Warnings.Add(SecondCopies.Warning);
-        return response;
+            // The blocks of earlier attempts are new to the base too, so they count against the quota.
+            var commit = new CommitRequest { Pin = session.CreatePin(root), Version = request };
+            commit.Size = blocks.Sum(static block => (long)block.Data.Length);
+            commit.Sources = new() { Base = start.Cid, Run = request.Run };
+            var response = (await session.CommitAsync(commit, cancellationToken)).Change!;
+            response.SingleCopy = session.HasSingleCopy;
+            if (session.HasSingleCopy)
+                response.Warnings.Add(SecondCopies.Warning);
+            return response;
+        }
+        catch (RpcException error) when (kept is not null && error.GetCause() == ErrorCause.VersionConflict)
+        {
+            sent.Add(kept);
+            throw;
+        }
+        finally
+        {
+            if (!sent.Exists(each => each.Session == session))
+                await session.DisposeAsync();
+        }
     }
 
-    private async Task EndAsync(NewVersion version)
+    private async Task EndAsync(EndChangeRequest request)
     {
         try
         {
-            await _calls.EndAsync(new() { Id = version.Id, Name = version.Name }, CancellationToken.None);
+            await _calls.EndAsync(request, CancellationToken.None);
         }
         catch (RpcException error)
         {
-            // The caller must get the first error. The turn ends by itself.
-            NotEnded(logger, version.Name, error.Status.Detail);
+            // The caller must get the first error. A turn and a staged pin end by themselves.
+            NotEnded(logger, request.Name, error.Status.Detail);
         }
     }
 }

@@ -91,9 +91,6 @@ internal sealed class FolderPeer : FakePeerCalls, IAsyncLifetime
         if (link is { } linked)
             stage.Sources.Add(TestPeer.Cid(linked).ToByteString());
         version.IsStaged = await Peer.Get<VersionStager>().StageAsync(GetScope(folder), stage, default);
-        using var snapshot = Peer.State.CreateSnapshot();
-        if (version.IsStaged && VersionPins.FindModel(snapshot, folder.Owner, heads[0].Cid) is { } model)
-            await Peer.Get<StagedRoots>().ExtendAsync(GetScope(folder), TestPeer.Cid(number), model.Options, default);
         return await ActAsync(folder, new() { Commit = version });
     }
 

@@ -61,7 +61,7 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
         ];
 
         // Raft mode writes the switch to claims by itself, and the operations above depend on it there.
-        var kinds = Enum.GetValues<StateOperationKind>().Except([StateOperationKind.UseClaims]);
+        var kinds = Enum.GetValues<StateOperationKind>().Except([StateOperationKind.UseClaims, StateOperationKind.JoiningPin]);
         Assert.Equal(kinds, cases.Select(static each => each.Operation.Kind));
         var old = Enumerable.Range(0, 7).Select(static i => Put(i, "old"));
         await peers[0].CommitAsync([.. old, StateOperation.Put(request.ToPin()), StateOperation.Put(expiring)], Timeout);

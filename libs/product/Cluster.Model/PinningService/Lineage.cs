@@ -6,7 +6,17 @@ namespace Cluster.Model.PinningService;
 /// <summary>Earlier content, and an upper bound of the bytes that some later content has beyond it.</summary>
 /// <param name="Cid">The earlier content.</param>
 /// <param name="AddedBytes">The bound.</param>
-public readonly record struct Ancestor(Cid Cid, long AddedBytes);
+public readonly record struct Ancestor(Cid Cid, long AddedBytes)
+{
+    /// <summary>A bound that no content reaches.</summary>
+    public const long UnknownBytes = 1L << 50;
+
+    /// <summary>Returns an ancestor of which it is not known yet how much the later content shares with it.</summary>
+    public static Ancestor Unmeasured(Cid cid) => new(cid, UnknownBytes);
+
+    /// <summary>Returns the bound for a still later content, which adds some bytes to the one that has this bound.</summary>
+    public Ancestor Add(long bytes) => this with { AddedBytes = Math.Min(AddedBytes + bytes, UnknownBytes) };
+}
 
 /// <summary>The earlier contents of the same owner with which a content shares blocks, and therefore its charge.</summary>
 /// <param name="Generation">A number above that of each ancestor. Content without a lineage has the generation 0.</param>

@@ -13,7 +13,7 @@ public static class PinProtobuf
 {
     private const string Malformed = "proto: cannot parse invalid wire-format data";
 
-    // v1.1.6 skips these fields. Fields 100, 104 and 108 belong to the CRDT store.
+    // v1.1.6 skips these fields. Fields 100, 104, 108 and 109 belong to the CRDT store.
     private const int LeavingPeersField = 101;
     private const int HasUserAllocationsField = 102;
     private const int AuthorField = 103;

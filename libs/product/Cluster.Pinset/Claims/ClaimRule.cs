@@ -136,7 +136,10 @@ public static class ClaimRule
     private static Pin? GetWanted(Pin stored, Pin? own, RequestTally requests)
     {
         if (requests.Count == 0 || !CanBeRequested((own ?? stored).Type))
-            return own is null ? null : WithPlacement(own, stored);
+        {
+            // A claim that was joined with one for all peers has none of the holders of its write.
+            return own is null ? null : own.IsOnAllPeers && !stored.IsOnAllPeers ? WithoutPlacement(own) : WithPlacement(own, stored);
+        }
 
         // A request of an older version may rely on all the copies that the pin has.
         var factors = requests.HasUnknownFactors ? StrengtheningRule.Max(requests.Factors, stored.Options.Replication) : requests.Factors;

@@ -59,7 +59,10 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         return visible;
     }
 
-    /// <summary>Returns the administrator's claim for a key: the highest plain addition that was not written for requests alone.</summary>
+    /// <summary>
+    /// Returns the administrator's claim for a key: the highest plain addition that was not written for requests alone, joined with those
+    /// below it if it says so.
+    /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="visible">The result of <see cref="GetVisible"/>.</param>
     public Pin? FindOwn(string key, ReadOnlySpan<byte> visible)
@@ -67,8 +70,18 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
         // Nodes arrive out of order. Until its base is merged, an automatic write is all that is known of that base.
         if (BasedOnCodec.Read(visible) is { } basedOn && _additions.IsAwaited(key, basedOn))
             return ReadOwn(key, visible);
-        return _additions.Read(key).Where(each => IsByUser(each) && !StrengtheningCodec.IsStrengthening(each.Value))
-            .OrderDescending(Addition.Rank).Select(each => ReadOwn(key, each.Value)).FirstOrDefault(own => own is not null);
+        var plain = _additions.Read(key).Where(each => IsByUser(each) && !StrengtheningCodec.IsStrengthening(each.Value));
+        var claims = new Stack<(Pin Pin, ClaimJoin Join)>();
+        foreach (var addition in plain.OrderDescending(Addition.Rank))
+        {
+            if (ReadOwn(key, addition.Value) is not { } claim)
+                continue;
+            claims.Push((claim, JoinCodec.Read(addition.Value)));
+            if (claims.Peek().Join == ClaimJoin.None)
+                break;
+        }
+
+        return claims.Aggregate((Pin?)null, static (below, next) => JoinRule.Join(next.Pin, next.Join, below));
     }
 
     /// <summary>Turns changes of the set, from an index on, into changes of the visible values.</summary>
@@ -83,9 +96,12 @@ public sealed class AutomaticWrites(ICrdtTransaction set, PinTransaction? pins =
 
         foreach (var key in output.Outranked.Distinct())
         {
-            // Below a winner that is no claim itself, the new addition may be the administrator's claim.
-            if (MerkleCrdt.Get(set, key) is { } winner && (MayBeHidden(winner) || CopiedMarks.MayBeMarked(winner)))
+            // Below a winner that is no claim itself or that joins others, the new addition may change the administrator's claim.
+            if (MerkleCrdt.Get(set, key) is { } winner
+                && (MayBeHidden(winner) || CopiedMarks.MayBeMarked(winner) || JoinCodec.Read(winner) != ClaimJoin.None))
+            {
                 output.Changes.Add(CreateChange(key));
+            }
         }
 
         output.Outranked.Clear();

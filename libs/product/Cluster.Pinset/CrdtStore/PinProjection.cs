@@ -106,14 +106,15 @@ public sealed class PinProjection
     {
         var value = outcome.Value!.Value.Span;
         var isClaim = !AutomaticWrites.MayBeHidden(value) && !RequestedContent.IsOwned(pin);
-        if (isClaim && outcome.IsNews)
+        var joined = isClaim ? FindJoined(transaction, key, outcome, pin, writes) : null;
+        if (isClaim && outcome.IsNews && joined is null)
         {
             transaction.Put(pin);
             return true;
         }
 
         // Popular content has an addition for each request. One more hold leaves the claim as it is, so they need not be read.
-        var own = isClaim || writes is null || SystemRecordKinds.IsRecord(pin.Cid.Bytes) ? ClaimRule.ReadOwn(pin)
+        var own = isClaim || writes is null || SystemRecordKinds.IsRecord(pin.Cid.Bytes) ? joined ?? ClaimRule.ReadOwn(pin)
             : !(outcome.IsSoleAddition && StrengtheningCodec.IsStrengthening(value)) ? writes.FindOwn(key, value)
             : outcome.Existed && transaction.Find(pin.Cid) is { } shown ? ClaimRule.GetOwn(shown)
             : null;
@@ -127,6 +128,23 @@ public sealed class PinProjection
             return transaction.PutIfChanged(pin, own);
         transaction.Put(pin, own);
         return true;
+    }
+
+    /// <summary>Returns the claim that a plain write makes together with those below it; null if they add nothing to it.</summary>
+    private static Pin? FindJoined(PinTransaction transaction, string key, in Outcome outcome, Pin pin, AutomaticWrites? writes)
+    {
+        var value = outcome.Value!.Value.Span;
+        var join = JoinCodec.Read(value);
+        if (join == ClaimJoin.None || writes is null || outcome is { IsSoleAddition: true, Existed: false })
+            return null;
+
+        // Content that is uploaded again and again has an addition for each time. The pinset shows their sum, so they need not be read.
+        var below = outcome.IsSoleAddition && transaction.Find(pin.Cid) is { } shown
+            ? ClaimRule.GetOwn(shown)
+            : writes.FindOwn(key, value);
+        var claim = ClaimRule.ReadOwn(pin)!;
+        var joined = JoinRule.Join(claim, join, below);
+        return ReferenceEquals(joined, claim) ? null : joined;
     }
 
     private readonly record struct Outcome(ReadOnlyMemory<byte>? Value, bool IsNews, string? Note)

@@ -1,5 +1,6 @@
 using Cluster.Model;
 using Cluster.Pinset;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.Transfer;
 using Ipld;
@@ -73,6 +74,12 @@ public interface IConsensus : IAsyncDisposable
     /// Returns whether all members understand a kind of operation. <see cref="CommitAsync"/> rejects the kind until they do, so callers of a new kind ask first.
     /// </summary>
     ValueTask<bool> SupportsAsync(StateOperationKind kind, CancellationToken cancellationToken) => new(OperationKinds.Current.Assumed.Contains(kind));
+
+    /// <summary>
+    /// Whether all members are known to understand <see cref="StateOperation.Join"/>. Until then it is left out of a commit, and one of two
+    /// concurrent claims replaces the other.
+    /// </summary>
+    bool JoinsClaims => true;
 
     /// <summary>Replaces the pinset by an exported one; nothing changes when the input is bad.</summary>
     /// <returns>Pins imported.</returns>
@@ -157,6 +164,9 @@ public enum StateOperationKind
 
     /// <summary>Switches a Raft cluster to <see cref="PinTransaction.ComputesPins"/>, so that all members change their rule at one entry.</summary>
     UseClaims,
+
+    /// <summary>Stands for a <see cref="Pin"/> with a <see cref="StateOperation.Join"/>, in announcements and in the Raft log.</summary>
+    JoiningPin,
 }
 
 /// <summary>One entry of the log.</summary>
@@ -177,6 +187,9 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     /// <summary>The ID of the key that the author or the remover has used, if there is one.</summary>
     public string? KeyId { get; init; }
 
+    /// <summary>The effect of an administrator's pin on a claim that its plan has not seen.</summary>
+    public ClaimJoin Join { get; init; }
+
     /// <summary>Whether this strengthening comes from <see cref="Relabel"/>, and so must not bring back a pin that is gone.</summary>
     public bool OnlyRelabels { get; private init; }
 
@@ -185,6 +198,12 @@ public readonly record struct StateOperation(StateOperationKind Kind, Cid Cid, P
     /// and spares an administrator's claim. In CRDT mode it is an automatic write, which undoes no unpin.
     /// </summary>
     public static StateOperation Relabel(Pin pin) => Strengthen(pin) with { OnlyRelabels = true };
+
+    /// <summary>Returns operations for a cluster in which <see cref="IConsensus.JoinsClaims"/> may be false.</summary>
+    public static IReadOnlyList<StateOperation> LimitJoins(IReadOnlyList<StateOperation> operations, IConsensus consensus) =>
+        operations.Any(static each => each.Join != ClaimJoin.None) && !consensus.JoinsClaims
+            ? [.. operations.Select(static each => each with { Join = ClaimJoin.None })]
+            : operations;
 
     /// <summary>Creates an automatic write.</summary>
     public static StateOperation Reallocate(AllocationChange change) => new(StateOperationKind.Reallocate, change.Cid, null) { Change = change };

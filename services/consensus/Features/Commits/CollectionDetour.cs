@@ -3,7 +3,7 @@ using Libp2p;
 namespace Cluster.Consensus.Commits;
 
 /// <summary>
-/// Leads an upload past the peers whose IPFS daemon collects garbage, which can take days. Such a peer stays allocated, and fetches the
+/// Keeps an upload away from the peers whose IPFS daemon collects garbage, which can take days. Such a peer stays allocated, and fetches the
 /// content afterwards. Does no I/O.
 /// </summary>
 /// <param name="Collecting">The allocated peers that collect, and the contacted one if it does.</param>

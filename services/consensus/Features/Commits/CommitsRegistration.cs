@@ -2,7 +2,7 @@ using Cluster.Hosting;
 
 namespace Cluster.Consensus.Commits;
 
-/// <summary>Adds the way of every upload from the choice of its peers to its acknowledgement.</summary>
+/// <summary>Adds the steps of every upload, from the choice of its peers to its acknowledgement.</summary>
 internal static class CommitsRegistration
 {
     public static void AddCommits(this IServiceCollection services)

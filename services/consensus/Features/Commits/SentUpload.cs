@@ -4,7 +4,7 @@ using Purpose = Cluster.Contracts.V1.CommitRequest.PurposeOneofCase;
 
 namespace Cluster.Consensus.Commits;
 
-/// <summary>Reads from the request of a commit what its upload is promised. Does no I/O.</summary>
+/// <summary>The request of a commit, with the copies that its upload is promised. Does no I/O.</summary>
 internal sealed class SentUpload
 {
     private readonly bool _requiresMinimum;

@@ -48,7 +48,7 @@ internal sealed class UploadConfirmer(
         async Task WaitAsync(CancellationToken token) => response.SingleCopy = await WaitForCopiesAsync(scope, upload, token);
     }
 
-    /// <summary>Returns whether a root for which nobody waits lacks its promised second copy.</summary>
+    /// <summary>Returns whether a root that needs no wait lacks its promised second copy.</summary>
     private static bool LacksSecondCopy(SentUpload upload, List<Root> roots) =>
         upload.Promise?.Candidates is not null && roots.Exists(static root => root.Terms is { NeedsWait: false, HasSecondCopy: false });
 

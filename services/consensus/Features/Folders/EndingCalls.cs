@@ -74,7 +74,7 @@ internal sealed class EndingCalls(FolderFinder finder, FolderRecorder coordinato
             throw ApiStatus.InvalidArgument("keep_age", "expected whole seconds of up to 100 years, or 0 for no limit");
     }
 
-    /// <summary>The coordinator is not asked, because one of 2.5.0 would take a dry run for the real thing.</summary>
+    /// <summary>The coordinator is not asked, because one of 2.5.0 would carry out a dry run.</summary>
     private async Task<Api.UpdateFolderResponse> PreviewAsync(FolderLimits limits, CancellationToken cancellationToken)
     {
         var facts = await judge.ReadFactsAsync(limits, cancellationToken);

@@ -14,7 +14,7 @@ namespace Cluster.Consensus.Folders;
 /// <summary>The contract <c>FolderChangeService</c>.</summary>
 internal sealed class FolderChangeApiService(
     PinStore state, FolderFinder finder, ChangeStarter starter, FolderRecorder coordinator, VersionPurger purger,
-    UploadPurger uploads, ClusterBlockReader blocks, Random random)
+    VersionFinisher finisher, UploadPurger uploads, ClusterBlockReader blocks, Random random)
     : V1.FolderChangeService.FolderChangeServiceBase
 {
     public override async Task<V1.FoundContent> FindContent(V1.FindContentRequest request, ServerCallContext context)
@@ -37,7 +37,10 @@ internal sealed class FolderChangeApiService(
 
     public override async Task<V1.Empty> EndChange(V1.EndChangeRequest request, ServerCallContext context)
     {
-        await CallAsync(request.Name, new() { End = request }, context);
+        if (request.EarlierAttempt is { } attempt)
+            await finisher.AbandonIfStagedAsync(context.GetScope(), attempt, Model.PinOptions.Default);
+        else
+            await CallAsync(request.Name, new() { End = request }, context);
         return new();
     }
 

@@ -5,7 +5,7 @@ namespace Cluster.Consensus.Folders;
 
 /// <summary>
 /// Lets the changes of a folder begin one after the other, so that they rarely have to be applied again and a distant peer gets its share.
-/// A turn guards nothing: the commit checks the parent. Thread-safe.
+/// A turn is no lock, because the commit checks the parent. Thread-safe.
 /// </summary>
 internal sealed class FolderTurns(TimeProvider timeProvider)
 {

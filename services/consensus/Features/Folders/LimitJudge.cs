@@ -7,7 +7,7 @@ using Ipld;
 
 namespace Cluster.Consensus.Folders;
 
-/// <summary>What the limits of a folder depend on besides the pinset.</summary>
+/// <summary>The facts on which the limits of a folder depend besides the pinset.</summary>
 /// <param name="Now">The time that a majority has reached; null if it is not known.</param>
 /// <param name="Safest">The newest version that has its copies; null if no version has any.</param>
 internal readonly record struct LimitFacts(DateTimeOffset? Now, FolderVersion? Safest);
@@ -15,7 +15,7 @@ internal readonly record struct LimitFacts(DateTimeOffset? Now, FolderVersion? S
 /// <summary>Asks the other peers for the facts that <see cref="LimitRule"/> needs. Thread-safe.</summary>
 internal sealed class LimitJudge(PinStore state, RemovalGate gate, ICopyCensus census)
 {
-    /// <summary>Reads the facts for limits that a caller is about to set. It asks nobody if they could end nothing.</summary>
+    /// <summary>Reads the facts for limits that a caller is about to set. It asks no peer if they could end nothing.</summary>
     public async Task<LimitFacts> ReadFactsAsync(FolderLimits limits, CancellationToken cancellationToken)
     {
         var now = limits.Age > TimeSpan.Zero ? (await gate.GetAgreedTimeAsync(cancellationToken))?.ToDateTimeOffset() : null;

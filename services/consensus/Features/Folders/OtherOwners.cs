@@ -14,7 +14,7 @@ internal static class OtherOwners
 {
     private const int MaxNamedOwners = 3;
 
-    /// <summary>Looks a text up. If the caller has no such name and users do, the error says who they are.</summary>
+    /// <summary>Looks a text up. If the caller has no such name and users do, the error names them.</summary>
     public static T Explain<T>(StateSnapshot snapshot, PinScope scope, string owner, string text, Func<T> find)
     {
         try

@@ -101,8 +101,11 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
 
         // The end of another version or change may have taken a pin that this change had found.
         var claim = FolderNames.FindClaim(snapshot, folder.Owner, root) ?? throw FolderErrors.Conflict(folder.Name);
-        if (!request.IsStaged)
-            await RenewPinAsync(step, claim, model, cancellationToken);
+        var options = VersionPins.Inherit(snapshot, folder, model);
+        if (request.IsStaged)
+            step.Extension = StagedRoots.PlanExtension(snapshot, folder.Owner, root, options);
+        else
+            await RenewPinAsync(step, claim, options, cancellationToken);
         if (parents.Length == 0)
         {
             if (request.Unpin)
@@ -120,7 +123,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
             AddedBytes = !request.HasAddedBytes ? null : request.IsStaged ? request.AddedBytes : 0,
             Requests = [.. request.RequestKeys],
             Message = request.Message,
-            IsKept = !request.IsStaged && EndingRule.NeedsMark(snapshot, folder, root),
+            IsKept = !request.IsStaged && EndingRule.NeedsMark(snapshot, folder, root) && !IsLeftOver(claim.Options, options),
         };
         write.Put(version);
         KeepFormerHeads(step, parents.Skip(1));
@@ -166,7 +169,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
             return Answer(head.Cid, head);
 
         var model = history.Heads.Contains(target) ? claim : FolderNames.FindClaim(snapshot, head) ?? claim;
-        await RenewPinAsync(step, claim, model, cancellationToken);
+        await RenewPinAsync(step, claim, VersionPins.Inherit(snapshot, step.Folder, model), cancellationToken);
         var version = Create(step, request.Id, target.Cid, FolderVersionKind.Rollback, history.Heads) with
         {
             Message = request.Message,
@@ -178,6 +181,10 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
         return Answer(head.Cid, version);
     }
 
+    /// <summary>Returns whether a pin is the staged one of an earlier attempt, which no person has asked to keep.</summary>
+    private bool IsLeftOver(PinOptions pin, PinOptions version) => pin.Name == version.Name && pin.EndsBefore(version)
+        && pin.IsExpired(GoTime.FromDateTimeOffset(timeProvider.GetUtcNow() + StagedRoots.Life + TimeSpan.FromSeconds(1)));
+
     private FolderVersion Create(Step step, string id, Cid root, FolderVersionKind kind, IReadOnlyList<FolderVersion> parents) =>
         new FolderVersion(step.Folder, id, root, kind) { Author = step.Author, Created = timeProvider.GetUtcNow() }.After(parents);
 
@@ -185,9 +192,8 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
     /// Strengthens an existing pin by the options of the newest version. The write also outlasts an unpin of it that a peer on the other
     /// side of a partition makes.
     /// </summary>
-    private async Task RenewPinAsync(Step step, Pin claim, Pin model, CancellationToken cancellationToken)
+    private async Task RenewPinAsync(Step step, Pin claim, PinOptions options, CancellationToken cancellationToken)
     {
-        var options = VersionPins.Inherit(step.Snapshot, step.Folder, model);
         var intent = new PinIntent(step.Scope, Pin.WithOptions(claim.Cid, options), new IntentPurpose.Renewal());
         step.Pin = await pins.PlanAsync(intent, cancellationToken);
     }
@@ -195,7 +201,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
     /// <summary>It cannot be cancelled, because the next call must see its result.</summary>
     private async Task WriteAsync(Step step)
     {
-        StateOperation[] operations = step.Limits is { } limits ? [limits, .. step.Write.Plan()] : step.Write.Plan();
+        StateOperation[] operations = [.. new[] { step.Extension, step.Limits }.OfType<StateOperation>(), .. step.Write.Plan()];
         var batch = pins.BeginBatch();
         try
         {
@@ -219,6 +225,9 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
         public required string KeyId { get; init; }
 
         public PlannedWrite? Pin { get; set; }
+
+        /// <summary>Ends the short life of a staged pin, in one commit with the record, so that a crash leaves both or none.</summary>
+        public StateOperation? Extension { get; set; }
 
         public StateOperation? Limits { get; set; }
 

@@ -26,44 +26,43 @@ internal sealed partial class VersionFinisher(
     {
         var folder = new FolderKey(scope.Owner ?? "", version.Name);
         var root = version.Root.ToCid();
-        var hasCleared = false;
-        if (consensus.State.Folders.Current.Find(folder)?.FindById(version.Id) is null)
+        var isNew = consensus.State.Folders.Current.Find(folder)?.FindById(version.Id) is null;
+        var wasStaged = false;
+        try
         {
-            try
-            {
+            if (isNew)
                 await WaitAndRenewAsync(cancellationToken);
 
-                // The expiry goes first. A version that could still expire might outlive its base, and pass its expiry on to the next.
-                hasCleared = await IsStagedAsync();
-                if (version.IsStaged)
-                    await staged.ExtendAsync(scope, root, GetOptions(), CancellationToken.None);
-            }
-            catch (Exception error) when (error is ClusterException or OperationCanceledException && !readiness.IsStopping)
+            // A coordinator of 2.5.0 does not clear the expiry together with the record, and a version must never have it.
+            if (isNew && version.IsStaged && !consensus.JoinsClaims)
             {
-                if (await IsStagedAsync())
-                    await AbandonAsync(scope, folder, version, GetOptions());
-                throw;
+                wasStaged = await IsStagedAsync(scope, version, submitted);
+                await staged.ExtendAsync(scope, root, GetOptions(scope, version, submitted), CancellationToken.None);
             }
+        }
+        catch (Exception error) when (error is ClusterException or OperationCanceledException && !readiness.IsStopping)
+        {
+            await AbandonIfStagedAsync(scope, version, submitted);
+            throw;
         }
 
         try
         {
-            return (await recorder.CallAsync(folder, scope, new() { Commit = version }, CancellationToken.None)).Result;
+            var answer = await recorder.CallAsync(folder, scope, new() { Commit = version }, CancellationToken.None);
+
+            // Such a coordinator may have connected only now.
+            if (version.IsStaged && !consensus.JoinsClaims)
+                await staged.ExtendAsync(scope, root, GetOptions(scope, version, submitted), CancellationToken.None);
+            return answer.Result;
         }
-        catch (ClusterException error) when (hasCleared && error.Kind is not (ClusterErrorKind.Unavailable or ClusterErrorKind.Internal))
+        catch (ClusterException error) when (error.Kind is not (ClusterErrorKind.Unavailable or ClusterErrorKind.Internal))
         {
-            // If the expiry was gone before, an earlier call may have committed the change, or somebody else wants the pin.
-            await AbandonAsync(scope, folder, version, GetOptions());
+            // Without its short expiry, a user's pin could no longer be told from a lasting one.
+            if (wasStaged)
+                await AbandonAsync(scope, version, submitted);
+            else if (!(version.OutlastsConflict && error.Cause == ErrorCause.VersionConflict))
+                await AbandonIfStagedAsync(scope, version, submitted);
             throw;
-        }
-
-        async Task<bool> IsStagedAsync() =>
-            version.IsStaged && await staged.IsStagedAsync(scope, root, GetOptions(), CancellationToken.None);
-
-        PinOptions GetOptions()
-        {
-            using var snapshot = consensus.State.CreateSnapshot();
-            return VersionPins.FindModel(snapshot, folder.Owner, version.Base.ToCid())?.Options ?? submitted;
         }
 
         async Task WaitAndRenewAsync(CancellationToken token)
@@ -75,7 +74,7 @@ internal sealed partial class VersionFinisher(
                 while (version.IsStaged && !waiting.IsCompleted)
                 {
                     if (await Task.WhenAny(waiting, Task.Delay(StagedRoots.RenewalInterval, timeProvider, ended.Token)) != waiting)
-                        await RenewAsync(scope, version, GetOptions(), token);
+                        await RenewAsync(scope, version, GetOptions(scope, version, submitted), token);
                 }
 
                 await waiting;
@@ -85,6 +84,13 @@ internal sealed partial class VersionFinisher(
                 await ended.CancelAsync();
             }
         }
+    }
+
+    /// <summary>Unpins the root of a change that has failed, unless another caller has pinned it meanwhile.</summary>
+    public async Task AbandonIfStagedAsync(PinScope scope, V1.NewVersion version, PinOptions submitted)
+    {
+        if (await IsStagedAsync(scope, version, submitted))
+            await AbandonAsync(scope, version, submitted);
     }
 
     [LoggerMessage(9701, LogLevel.Warning, "a change of the folder {Name} has failed, and its pin may be left: {Reason}")]
@@ -98,7 +104,7 @@ internal sealed partial class VersionFinisher(
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            await staged.ExtendAsync(scope, version.Root.ToCid(), await staged.ShortenAsync(options, cancellationToken), cancellationToken);
+            await staged.RenewAsync(scope, version.Root.ToCid(), options, cancellationToken);
         }
         catch (ClusterException error)
         {
@@ -106,17 +112,29 @@ internal sealed partial class VersionFinisher(
         }
     }
 
-    private async Task AbandonAsync(PinScope scope, FolderKey folder, V1.NewVersion version, PinOptions options)
+    private async Task<bool> IsStagedAsync(PinScope scope, V1.NewVersion version, PinOptions submitted) => version.IsStaged
+        && await staged.IsStagedAsync(scope, version.Root.ToCid(), GetOptions(scope, version, submitted), CancellationToken.None);
+
+    private PinOptions GetOptions(PinScope scope, V1.NewVersion version, PinOptions submitted)
+    {
+        var folder = new FolderKey(scope.Owner ?? "", version.Name);
+        using var snapshot = consensus.State.CreateSnapshot();
+        return VersionPins.FindModel(snapshot, folder.Owner, version.Base.ToCid()) is { } model
+            ? VersionPins.Inherit(snapshot, folder, model)
+            : submitted;
+    }
+
+    private async Task AbandonAsync(PinScope scope, V1.NewVersion version, PinOptions submitted)
     {
         try
         {
             var end = new V1.EndChangeRequest { Id = version.Id, Name = version.Name, StagedRoot = version.Root };
-            await recorder.CallAsync(folder, scope, new() { End = end }, CancellationToken.None);
+            await recorder.CallAsync(new(scope.Owner ?? "", version.Name), scope, new() { End = end }, CancellationToken.None);
 
-            // Another peer may have made the same root a version at the same time, and the staged pin may have won against its pin.
+            // Another peer may have made the same root a version at the same time. A user then has two requests, and the newer one counts.
             var root = version.Root.ToCid();
-            if (consensus.State.Folders.Current.ListKeepers(folder.Owner, root).Any())
-                await staged.ExtendAsync(scope, root, options, CancellationToken.None);
+            if (consensus.State.Folders.Current.ListKeepers(scope.Owner ?? "", root).Any())
+                await staged.ExtendAsync(scope, root, GetOptions(scope, version, submitted), CancellationToken.None);
         }
         catch (ClusterException error)
         {

@@ -33,33 +33,40 @@ internal static class VersionPins
         FolderNames.FindClaim(snapshot, owner, cid) ?? (owner.Length == 0 ? snapshot.Find(cid) : null);
 
     /// <summary>Returns the options of a version that follows a pin: its copies, rule, metadata and expiry.</summary>
-    public static PinOptions Inherit(StateSnapshot snapshot, FolderKey folder, Pin earlier) => new()
+    public static PinOptions Inherit(StateSnapshot snapshot, FolderKey folder, Pin earlier)
     {
-        Name = folder.Name,
-        Replication = earlier.Options.Replication,
-        ShardSize = earlier.Options.ShardSize,
-        ExpireAt = earlier.Options.ExpireAt,
-        Metadata = earlier.Options.Name == folder.Name
-            ? RequestedContent.Unmark(earlier).Options.Metadata
-            : FindOwnMetadata(snapshot, folder, earlier),
-        Base = earlier.Cid,
-    };
+        var options = new PinOptions
+        {
+            Name = folder.Name,
+            Replication = earlier.Options.Replication,
+            ShardSize = earlier.Options.ShardSize,
+            ExpireAt = earlier.Options.ExpireAt,
+            Metadata = RequestedContent.Unmark(earlier).Options.Metadata,
+            Base = earlier.Cid,
+        };
+        if (earlier.Options.Name == folder.Name)
+            return options;
+
+        // The labels of a borrowed pin belong to its name. Its rule stays, because that may be the folder's newest.
+        var own = FindOwnOptions(snapshot, folder);
+        var rule = (earlier.Options.Metadata ?? Metadata.Empty).Where(PlacementKeys.IsRuleEntry);
+        var metadata = Metadata.From(KeepingRule.ListLabels(own ?? PinOptions.Default).Concat(rule));
+        options = options with { Metadata = metadata.Count > 0 ? metadata : null };
+
+        // A pin add under another name may have weakened the pin, and says nothing about the folder. One without a name may mean it.
+        if (own is null || earlier.Options.Name.Length == 0)
+            return options;
+        var kept = KeepingRule.KeepStrength(options, own);
+        return kept.Replication.IsAllPeers && PlacementKeys.AreIn(kept.Metadata) ? kept with { Replication = options.Replication } : kept;
+    }
 
     /// <summary>Returns the head of a history if it has no record yet; otherwise null.</summary>
     public static FolderVersion? FindUnrecorded(StateSnapshot snapshot, FolderHistory history) =>
         snapshot.Folders.Find(history.Key)?.FindById(history.Heads[0].Id) is null ? history.Heads[0] : null;
 
-    /// <summary>
-    /// The labels of a borrowed pin belong to its name. Returns those of the newest version that has the folder's name instead, with the
-    /// rule of the borrowed pin.
-    /// </summary>
-    private static Metadata? FindOwnMetadata(StateSnapshot snapshot, FolderKey folder, Pin borrowed)
-    {
-        var own = snapshot.Folders.Find(folder)?.Versions.Where(static version => !version.IsDropped)
-            .Select(version => FolderNames.FindClaim(snapshot, version))
-            .FirstOrDefault(claim => claim?.Options.Name == folder.Name);
-        var rule = (borrowed.Options.Metadata ?? Metadata.Empty).Where(PlacementKeys.IsRuleEntry);
-        var metadata = Metadata.From(KeepingRule.ListLabels(own?.Options ?? PinOptions.Default).Concat(rule));
-        return metadata.Count > 0 ? metadata : null;
-    }
+    /// <summary>Returns the options of the newest version whose pin has the name of its folder; null if there is none.</summary>
+    private static PinOptions? FindOwnOptions(StateSnapshot snapshot, FolderKey folder) =>
+        snapshot.Folders.Find(folder)?.Versions.Where(static version => !version.IsDropped)
+            .Select(version => FolderNames.FindClaim(snapshot, version)?.Options)
+            .FirstOrDefault(options => options?.Name == folder.Name);
 }

@@ -52,6 +52,14 @@ internal sealed class VersionPurger(PinStore state, FolderRecorder coordinator, 
             warnings.AddRange(answer.Result.Warnings);
         }
 
+        using (var snapshot = state.CreateSnapshot())
+        {
+            // A user must not learn what other parties keep.
+            var kept = roots
+                .Where(root => (mayPurge ? snapshot.Find(root) : FolderNames.FindClaim(snapshot, folder.Owner, root)) is not null);
+            result.StillPinned.Add(kept.Take(MaxListed).Select(static cid => $"{cid}"));
+        }
+
         if (mayPurge)
             warnings.AddRange(await PurgeRootsAsync(roots, cancellationToken));
         else

@@ -41,7 +41,7 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
                 batch.Add(scope.ForCheckedRecord(), first.RecordCid, null, StateOperation.Put(first.ToPin()));
             if (existing is null)
             {
-                pin = pin with { Options = await staged.ShortenAsync(pin.Options, cancellationToken) };
+                pin = pin with { Options = await staged.ShortenAsync(scope, pin.Options, cancellationToken) };
                 var intent = new PinIntent(scope, pin, new IntentPurpose.Change(request.Size))
                 {
                     Sources = new()
@@ -60,7 +60,7 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
             var isWeaker = existing is not null && HasLowerFactors(existing.Options, pin.Options);
             if (isWeaker)
             {
-                var raised = Pin.WithOptions(root, await staged.ShortenAsync(pin.Options, cancellationToken));
+                var raised = Pin.WithOptions(root, await staged.ShortenAsync(scope, pin.Options, cancellationToken));
                 var renewal = new PinIntent(scope, raised, new IntentPurpose.Renewal());
                 batch.Add(scope, await pins.PlanAsync(renewal, cancellationToken), Tracing.CurrentContext);
             }
@@ -78,13 +78,13 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
     private static bool HasLowerFactors(PinOptions own, PinOptions wanted) =>
         KeepingRule.KeepFactors(wanted.Replication, own.Replication) != own.Replication;
 
-    /// <summary>Returns what the commit of a user's change will unpin.</summary>
+    /// <summary>Returns the credit for the pins that the commit of a user's change will end.</summary>
     private static QuotaCredit GetCredit(StateSnapshot snapshot, FolderKey folder, V1.StageVersionRequest request)
     {
         var version = request.Version;
         var earlier = version.Base.ToCid();
         var guard = new FolderWrite(snapshot, folder);
-        var freed = version.UnpinnedSources.Select(static source => source.ToCid())
+        var freed = version.UnpinnedSources.Concat(request.EarlierRoots).Select(static source => source.ToCid())
             .Where(source => source != earlier && guard.WouldUnpin(source, []))
             .Select(source => snapshot.Owned.GetCharge(folder.Owner, source))
             .Where(static charge => charge.Requests == 1)

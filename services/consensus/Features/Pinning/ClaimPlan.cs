@@ -12,6 +12,9 @@ internal readonly record struct ClaimPlan(Pin Claim, RequestTally Requests, Pin?
     /// <inheritdoc cref="PlannedWrite.Existing"/>
     public Contracts.Api.V1.ExistingPin? Existing { get; init; }
 
+    /// <inheritdoc cref="Replication.StateOperation.Join"/>
+    public ClaimJoin Join { get; init; }
+
     /// <summary>The pin that the pinset will show. Requests may give it more copies, more depth or a longer life than the claim.</summary>
     public Pin Shown => ClaimRule.Compute(Claim, Claim, Requests);
 }

@@ -82,7 +82,9 @@ internal sealed class FetchJudge(StateSnapshot snapshot, User user)
                 replaced.TryAdd(earlier.Id, earlier);
         }
 
+        // A version that shares its charge with a fetch must not be credited a second time.
         var fetching = successors.Select(request => request.Cid).ToHashSet();
+        fetching.UnionWith(successors.Select(request => snapshot.Owned.GetCharge(user.Name, request.Cid).Comparison?.Ancestor ?? default));
         return replaced.Values.Where(request => request.Failure.Length == 0 && !fetching.Contains(request.Cid))
             .CountBy(request => request.Cid)
             .Sum(kept => snapshot.Owned.GetCharge(user.Name, kept.Key) is var charge && charge.Requests == kept.Value ? charge.Bytes : 0);

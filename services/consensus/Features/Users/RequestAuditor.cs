@@ -1,6 +1,7 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Replication;
+using Cluster.Hosting.Workers;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Ipld;
@@ -12,9 +13,13 @@ namespace Cluster.Consensus.Users;
 /// it pauses those beyond a quota. Sizes are not replicated, so every peer that accepts writes measures for itself. Each queue may be
 /// measured by one caller at a time.
 /// </summary>
-public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopyCensus census, TimeProvider timeProvider, ILogger logger)
+public sealed class RequestAuditor(
+    IConsensus consensus, RemovalGate gate, ICopyCensus census, TimeProvider timeProvider, ILogger logger, VersionComparer? comparer = null)
 {
     private const int PageSize = 256;
+
+    /// <summary>The fetches of all other users wait for a comparison.</summary>
+    private static readonly TimeSpan ComparisonTimeout = TimeSpan.FromSeconds(20);
 
     private readonly long _startedAt = timeProvider.GetTimestamp();
     private readonly FetchPauser _pauser = new(census, logger);
@@ -94,6 +99,7 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
         var hasWaited = _silent.Update(summary);
         _watched.Add(consensus.State, page, fetches, now);
         StoreSizes(SizeQueue.Fetching, page, fetches);
+        await CompareFailingAsync(page, fetches, now, cancellationToken);
         if (summary.Unheard.Count > 0 || _isWaiting)
             await PauseAsync(page, fetches, summary, cancellationToken);
         await GiveUpAsync(page, fetches, summary, now, cancellationToken);
@@ -168,6 +174,35 @@ public sealed class RequestAuditor(IConsensus consensus, RemovalGate gate, ICopy
             ? (request, fetch.Bytes, GetNextQueue(request, fetch, queue))
             : (request, 0L, GetNextQueue(request, null, queue)));
         consensus.State.Owners.Record(queue, measurements);
+    }
+
+    /// <summary>The holders report all blocks of a fetch, also those that the user pays for with the version that it updates.</summary>
+    private async Task CompareFailingAsync(
+        PinningRequest[] requests, Dictionary<Cid, FetchState> fetches, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        if (comparer is null || !Array.Exists(requests, static request => request.Lineage is not null))
+            return;
+        using var deadline = new Deadline(ComparisonTimeout, timeProvider, cancellationToken);
+        try
+        {
+            foreach (var request in FindFailures(requests, fetches, now))
+            {
+                if (request.Lineage is not null && !HasComparedFetch(request.Owner))
+                    await comparer.CompareAsync(request.Cid, request.Owner, isFetching: true, deadline.Token);
+            }
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The fetches that are left are judged by their whole size.
+        }
+    }
+
+    /// <summary>A compared fetch can pass the quota by the size of its ancestor, so a user has only one at a time.</summary>
+    private bool HasComparedFetch(string owner)
+    {
+        using var snapshot = consensus.State.CreateSnapshot();
+        return snapshot.Owned.ListToCompare()
+            .Any(each => each.Owner == owner && snapshot.Owned.GetCharge(owner, each.Content).Comparison is { IsFinal: false });
     }
 
     private Task PauseAsync(

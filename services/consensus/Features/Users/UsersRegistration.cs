@@ -23,11 +23,15 @@ internal static class UsersRegistration
         services.AddSingleton<ReservedNames>();
         services.AddPeerHandler(MemberExchange.Method, static provider => provider.GetRequiredService<MemberExchange>().HandleAsync);
         services.AddPeerHandler(KeyUses.Method, static provider => provider.GetRequiredService<KeyUses>().HandleAsync);
+        services.AddSingleton<BlockFactsHandler>();
+        services.AddPeerHandler(BlockFactsHandler.Method, static provider => provider.GetRequiredService<BlockFactsHandler>().HandleAsync);
         services.AddGrpcService<AccessApiService>();
         services.AddGrpcService<UserApiService>();
         if (options.FollowerMode)
             return;
         services.AddWorker<RevocationWorker>();
+        services.AddSingleton<VersionComparer>();
+        services.AddWorker<ComparisonWorker>();
         services.AddSingleton<RequestAuditor>();
         foreach (var queue in (SizeQueue[])[SizeQueue.Fetching, SizeQueue.Unmeasured])
             services.AddWorker(provider => ActivatorUtilities.CreateInstance<RequestAuditWorker>(provider, queue));

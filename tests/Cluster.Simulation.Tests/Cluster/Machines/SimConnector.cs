@@ -204,6 +204,20 @@ internal sealed partial class SimConnector(PeerProcess process) : Contracts.V1.C
                 ? responseStream.WriteAsync(new() { Cids = { content.Blocks.Select(block => block.Cid.ToByteString()) } })
                 : throw new RpcException(new Status(StatusCode.NotFound, "the root is missing"));
         }
+
+        public override Task<BlockDescriptions> DescribeBlocks(BlockList request, ServerCallContext context)
+        {
+            var response = new BlockDescriptions();
+            foreach (var block in request.Cids.Select(cid => connector._cluster.FindBlock(cid.ToCid())))
+            {
+                var links = (Ipld.BlockLinks.Read(block.Cid.Codec, block.Bytes.ToByteArray()) ?? []).Select(link => link.ToByteString());
+                response.Blocks.Add(connector.OpenRepo().HasWhole(block)
+                    ? new BlockDescriptions.Types.Block { IsStored = true, Size = checked((int)block.Size), Links = { links } }
+                    : new BlockDescriptions.Types.Block());
+            }
+
+            return Task.FromResult(response);
+        }
     }
 
     private sealed class Healer(SimConnector connector) : HealingService.HealingServiceBase

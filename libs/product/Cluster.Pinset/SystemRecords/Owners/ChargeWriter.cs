@@ -24,7 +24,9 @@ internal sealed class ChargeWriter(Database database, WriteBatch batch, byte gen
         var uploaded = Math.Max(after.UploadedBytes, request.Size);
         after = new(after.Requests + 1, uploaded, Math.Max(after.WholeBytes, Math.Max(uploaded, known)))
         {
-            Lineage = SharedCharge.Choose(after.Lineage, request.Lineage),
+            // The request knows nothing of what this peer has measured.
+            Lineage = after.Comparison is null ? SharedCharge.Choose(after.Lineage, request.Lineage) : after.Lineage,
+            Comparison = after.Comparison,
         };
         _charges[(request.Cid, request.Owner)] = (before, after);
     }
@@ -48,6 +50,17 @@ internal sealed class ChargeWriter(Database database, WriteBatch batch, byte gen
         }
     }
 
+    /// <summary>Lets a user pay for a content only what it adds to an ancestor, unless the user has given the content up.</summary>
+    public void Compare(Cid content, string owner, Comparison comparison)
+    {
+        var (before, after) = Get(content, owner);
+        if (after.Lineage is not { } lineage)
+            return;
+        if (comparison.IsFinal)
+            lineage = SharedCharge.Tighten(lineage, new(comparison.Ancestor, comparison.AddedBytes), cid => Get(cid, owner).After);
+        _charges[(content, owner)] = (before, after with { Lineage = lineage, Comparison = comparison });
+    }
+
     /// <summary>Adds the charges to the batch, and returns the change of each owner's bytes.</summary>
     public Dictionary<string, long> Finish()
     {
@@ -59,6 +72,8 @@ internal sealed class ChargeWriter(Database database, WriteBatch batch, byte gen
             after.Write(batch, ContentCharge.GetKey(_key, generation, content, owner));
             if (before.Lineage != after.Lineage)
                 WriteDescendantRows(content, owner, before.Lineage, after.Lineage);
+            if ((before.Lineage ?? after.Lineage) is not null)
+                WriteComparisonRow(content, owner, after);
             growth[owner] = growth.GetValueOrDefault(owner) + after.Bytes - before.Bytes;
         }
 
@@ -72,7 +87,23 @@ internal sealed class ChargeWriter(Database database, WriteBatch batch, byte gen
     private ContentCharge Share(ContentCharge charge, string owner)
     {
         var cost = SharedCharge.GetCost(charge.WholeBytes, charge.Lineage, ancestor => Get(ancestor, owner).After);
+
+        // The fetch goes on after the comparison, but it cannot share more than the ancestor has.
+        if (charge.Comparison is { IsFinal: false } running && Get(running.Ancestor, owner).After is { Requests: > 0 } kept
+            && kept.Generation < charge.Generation)
+        {
+            cost = Math.Min(cost, Math.Max(running.AddedBytes, charge.WholeBytes - kept.WholeBytes));
+        }
+
         return charge with { Bytes = cost, SharedBytes = charge.WholeBytes - cost };
+    }
+
+    private void WriteComparisonRow(Cid content, string owner, ContentCharge charge)
+    {
+        if (SharedCharge.FindAncestorToCompare(charge, cid => Get(cid, owner).After).IsDefined)
+            batch.Put(_key.GetComparison(generation, content, owner), default);
+        else
+            batch.Delete(_key.GetComparison(generation, content, owner));
     }
 
     /// <summary>Adds the contents whose cost may change because an ancestor has come, has gone or was measured.</summary>

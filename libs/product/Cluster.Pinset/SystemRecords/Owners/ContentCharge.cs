@@ -21,6 +21,9 @@ public readonly record struct ContentCharge(long Requests, long UploadedBytes, l
     /// <summary>The bytes that do not count, because the user pays for them with an ancestor.</summary>
     public long SharedBytes { get; init; }
 
+    /// <summary>The last comparison with an ancestor; null if there was none. <see cref="Lineage"/> includes a final one.</summary>
+    public Comparison? Comparison { get; init; }
+
     /// <summary>The size of the content, as far as it is known.</summary>
     public long WholeBytes => Bytes + SharedBytes;
 
@@ -32,14 +35,22 @@ public readonly record struct ContentCharge(long Requests, long UploadedBytes, l
         return row.Found ? Parse(row.Span) : default;
     }
 
-    internal static ContentCharge Parse(ReadOnlySpan<byte> row) => new(
-        BinaryPrimitives.ReadInt64LittleEndian(row),
-        BinaryPrimitives.ReadInt64LittleEndian(row[8..]),
-        BinaryPrimitives.ReadInt64LittleEndian(row[16..]))
+    internal static ContentCharge Parse(ReadOnlySpan<byte> row)
     {
-        SharedBytes = row.Length > PlainRowBytes ? BinaryPrimitives.ReadInt64LittleEndian(row[PlainRowBytes..]) : 0,
-        Lineage = row.Length > PlainRowBytes ? Lineage.Parse(Encoding.ASCII.GetString(row[(PlainRowBytes + sizeof(long))..])) : null,
-    };
+        var charge = new ContentCharge(
+            BinaryPrimitives.ReadInt64LittleEndian(row),
+            BinaryPrimitives.ReadInt64LittleEndian(row[8..]),
+            BinaryPrimitives.ReadInt64LittleEndian(row[16..]));
+        if (row.Length <= PlainRowBytes)
+            return charge;
+        var texts = Encoding.ASCII.GetString(row[(PlainRowBytes + sizeof(long))..]).Split('|');
+        return charge with
+        {
+            SharedBytes = BinaryPrimitives.ReadInt64LittleEndian(row[PlainRowBytes..]),
+            Lineage = Lineage.Parse(texts[0]),
+            Comparison = texts is [_, var compared] ? SystemRecords.Comparison.Parse(compared) : null,
+        };
+    }
 
     internal static ReadOnlySpan<byte> GetKey(KeyBuilder key, byte generation, Cid content, string owner) =>
         key.BeginCharges(generation, content).Add(Encoding.UTF8.GetBytes(owner)).Span;
@@ -56,6 +67,6 @@ public readonly record struct ContentCharge(long Requests, long UploadedBytes, l
         else if (Lineage is null)
             batch.Put(key, row[..PlainRowBytes]);
         else
-            batch.Put(key, [.. row, .. Encoding.ASCII.GetBytes(Lineage.ToString())]);
+            batch.Put(key, [.. row, .. Encoding.ASCII.GetBytes(Comparison is { } last ? $"{Lineage}|{last.Format()}" : $"{Lineage}")]);
     }
 }

@@ -100,6 +100,19 @@ public sealed class OwnedPinReader(StateSnapshot snapshot)
         return Read(key.Span.ToArray(), key.AddId(after).Add(0).Span.ToArray());
     }
 
+    /// <summary>Lists the contents that <see cref="SharedCharge.FindAncestorToCompare"/> selects, after one of them.</summary>
+    public IEnumerable<(Cid Content, string Owner)> ListToCompare((Cid Content, string Owner)? after = null)
+    {
+        var prefix = new KeyBuilder().BeginComparisons(Generation).Span.ToArray();
+        byte[] start = after is var (last, owner) ? [.. new KeyBuilder().GetComparison(Generation, last, owner), 0] : prefix;
+        using var rows = snapshot.Database.CreateCursor(CursorRange.FromRange(start, KeyRange.EndOfPrefix(prefix)), snapshot.Native);
+        while (rows.MoveNext())
+        {
+            if (Cid.TryRead(rows.Key[prefix.Length..], out var content, out var length, out _))
+                yield return (content, Encoding.UTF8.GetString(rows.Key[(prefix.Length + length)..]));
+        }
+    }
+
     /// <summary>Lists the requests that have an expiry, the earliest first.</summary>
     public IEnumerable<PinningRequest> ListExpiring() => Read(new KeyBuilder().BeginExpiry(Generation).Span.ToArray());
 

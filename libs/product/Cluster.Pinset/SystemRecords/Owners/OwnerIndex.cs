@@ -36,6 +36,22 @@ public sealed class OwnerIndex(PinStore store)
 
         if (queue == SizeQueue.Fetching && measurements.Any(each => each.Next == SizeQueue.Unmeasured))
             Signal();
+        if (measurements.Any(static each => each.Request.Lineage is not null && each.Next == SizeQueue.None))
+            Signal();
+    }
+
+    /// <summary>Stores the comparison of a user's content with an ancestor. If a crash loses it, the two are compared again.</summary>
+    public void Record(Cid content, string owner, Comparison comparison)
+    {
+        using var batch = new WriteBatch();
+        lock (store.WriteLock)
+        {
+            var writer = OwnerIndexWriter.CreateOnStoredTallies(store.Database, batch, store.Totals.Generation);
+            writer.Compare(content, owner, comparison);
+            writer.Finish();
+            if (batch.Count > 0)
+                store.Database.Write(batch, Durability.Buffered);
+        }
     }
 
     /// <summary>Takes the word of the earlier holders that these contents have never had a copy, as if this peer had seen it.</summary>

@@ -117,6 +117,9 @@ internal sealed class OwnerIndexWriter(Database database, WriteBatch batch, byte
         _charges.Measure(content, size, isFinal);
     }
 
+    /// <inheritdoc cref="ChargeWriter.Compare"/>
+    public void Compare(Cid content, string owner, Comparison comparison) => _charges.Compare(content, owner, comparison);
+
     /// <summary>Adds the charges and the totals to the batch.</summary>
     public void Finish()
     {

@@ -35,6 +35,12 @@ internal static class OwnerKeys
     internal static KeyBuilder BeginDescendants(this KeyBuilder key, byte generation, string owner) =>
         key.Begin(generation, Kind).Add((byte)'d').AddName(Encoding.UTF8.GetBytes(owner));
 
+    /// <summary>CID, owner of a content that is to be compared with an ancestor → nothing.</summary>
+    internal static KeyBuilder BeginComparisons(this KeyBuilder key, byte generation) => key.Begin(generation, Kind).Add((byte)'m');
+
+    internal static ReadOnlySpan<byte> GetComparison(this KeyBuilder key, byte generation, Cid content, string owner) =>
+        key.BeginComparisons(generation).Add(content.Bytes).Add(Encoding.UTF8.GetBytes(owner)).Span;
+
     /// <summary>kind of an index of pins, owner, key in that index, request ID → nothing.</summary>
     internal static KeyBuilder BeginOrder(this KeyBuilder key, byte generation, byte index, string owner) =>
         key.BeginOrder(generation, index).AddName(Encoding.UTF8.GetBytes(owner));

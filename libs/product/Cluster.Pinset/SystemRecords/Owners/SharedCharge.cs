@@ -10,6 +10,9 @@ namespace Cluster.Pinset.SystemRecords;
 /// </remarks>
 public static class SharedCharge
 {
+    /// <summary>A comparison of two contents is not worth its calls if it can save no more than this.</summary>
+    private const long MinSavedBytes = 16 << 10;
+
     /// <summary>Returns the bytes that a content costs: the least that it adds to a kept ancestor, or else its whole size.</summary>
     /// <param name="wholeBytes">The size of the content.</param>
     /// <param name="lineage">Its ancestors, if it has any.</param>
@@ -41,7 +44,7 @@ public static class SharedCharge
             return null;
         var inherited = parents.SelectMany(parent => (getCharge(parent.Cid).Lineage?.Ancestors ?? [])
             .Where(ancestor => getCharge(ancestor.Cid).Requests > 0)
-            .Select(ancestor => ancestor with { AddedBytes = ancestor.AddedBytes + parent.AddedBytes }));
+            .Select(ancestor => ancestor.Add(parent.AddedBytes)));
         IReadOnlyList<Ancestor> all = [.. parents, .. inherited];
         var generation = parents.Max(parent => getCharge(parent.Cid).Generation) + 1;
         return new(generation, [.. (choose?.Invoke(all) ?? all).Take(Lineage.MaxAncestors)]);
@@ -56,7 +59,7 @@ public static class SharedCharge
         var common = from first in getCharge(one).Lineage?.Ancestors ?? []
                      join second in getCharge(other).Lineage?.Ancestors ?? [] on first.Cid equals second.Cid
                      where getCharge(first.Cid).Requests > 0
-                     select new Ancestor(first.Cid, first.AddedBytes + second.AddedBytes + newBytes);
+                     select first.Add(second.AddedBytes + newBytes);
         var ancestors = common.OrderBy(static each => each.AddedBytes).Take(Lineage.MaxAncestors / 2).Concat(lineage.Ancestors);
         return lineage with { Ancestors = [.. ancestors.DistinctBy(static each => each.Cid).Take(Lineage.MaxAncestors)] };
     }
@@ -68,9 +71,36 @@ public static class SharedCharge
     public static Lineage CreditLinkedAncestor(Lineage lineage, Cid parent, Cid linked, long newBytes, Func<Cid, ContentCharge> getCharge)
     {
         var credited = (getCharge(parent).Lineage?.Ancestors ?? []).Where(each => each.Cid == linked)
-            .Select(each => each with { AddedBytes = each.AddedBytes + newBytes });
+            .Select(each => each.Add(newBytes));
         var ancestors = credited.Concat(lineage.Ancestors).DistinctBy(static each => each.Cid);
         return lineage with { Ancestors = [.. ancestors.Take(Lineage.MaxAncestors)] };
+    }
+
+    /// <summary>
+    /// Returns the ancestor with which the holders should compare a content; undefined if its charge is as good as exact. The bound for a
+    /// distant ancestor is the sum of all additions since, also of those that were replaced again.
+    /// </summary>
+    public static Cid FindAncestorToCompare(ContentCharge charge, Func<Cid, ContentCharge> getCharge)
+    {
+        var kept = (charge.Lineage?.Ancestors ?? []).Where(each => IsKept(getCharge(each.Cid))).ToList();
+        if (kept.Count == 0 || charge.WholeBytes <= MinSavedBytes)
+            return default;
+
+        // The gateway has counted the uploaded bytes, so a bound that is no higher cannot be improved.
+        var nearest = kept.MinBy(static each => each.AddedBytes);
+        var isCompared = charge.Comparison is { IsFinal: true } done && done.Ancestor == nearest.Cid;
+        return isCompared || nearest.AddedBytes <= charge.UploadedBytes + MinSavedBytes ? default : nearest.Cid;
+
+        bool IsKept(ContentCharge ancestor) => ancestor.Requests > 0 && ancestor.Generation < charge.Generation;
+    }
+
+    /// <summary>Returns a lineage with the measured bound for one ancestor, and with the bounds that follow for older ones.</summary>
+    public static Lineage Tighten(Lineage lineage, Ancestor measured, Func<Cid, ContentCharge> getCharge)
+    {
+        var bounds = (getCharge(measured.Cid).Lineage?.Ancestors ?? []).Select(each => each.Add(measured.AddedBytes)).Append(measured)
+            .ToLookup(static each => each.Cid);
+        var ancestors = lineage.Ancestors.Select(each => bounds[each.Cid].Prepend(each).MinBy(static bound => bound.AddedBytes));
+        return lineage with { Ancestors = [.. ancestors] };
     }
 
     /// <summary>Returns the lineage that counts if two peers have each given one to a content. All peers choose the same.</summary>

@@ -4,7 +4,7 @@ using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
 
-/// <summary>What a holder has to show before its copy counts.</summary>
+/// <summary>The evidence that a holder must give before its copy counts.</summary>
 internal enum ProofKind
 {
     /// <summary>It has pinned the root. A peer of v1.1.6 can show that too.</summary>
@@ -17,10 +17,10 @@ internal enum ProofKind
 /// <summary>Gives a root other holders in place of some that have failed. Returns false if no candidate is left.</summary>
 internal delegate Task<bool> HolderSubstitution(IReadOnlyList<PeerId> failed, CancellationToken cancellationToken);
 
-/// <summary>The copies of one root that somebody waits for.</summary>
+/// <summary>The copies of one root for which a caller waits.</summary>
 /// <param name="Root">The content.</param>
 /// <param name="Evidence">What makes a copy count.</param>
-/// <param name="Rule">How many must count, and whose word is believed.</param>
+/// <param name="Rule">The number of copies that must count, and the holders that are trusted.</param>
 internal sealed record CopyGoal(Cid Root, ProofKind Evidence, CopyRule Rule)
 {
     /// <summary>The base and the pieces that the holders have been hashing during the upload; null if they have not.</summary>

@@ -19,7 +19,7 @@ internal enum ProofVerdict
 /// <summary>Decides from the proofs of the recorded holders whether an upload is acknowledged. No I/O.</summary>
 /// <param name="Required">The copies that the acknowledgement promises.</param>
 /// <param name="HasAllBlocks">Whether the upload has left nothing out, so that only damage speaks against its receivers' copies.</param>
-/// <param name="IsBelieved">Returns whether a holder's word counts. The proofs of the others are never enough by themselves.</param>
+/// <param name="IsBelieved">Returns whether a holder is trusted. The proofs of the others are never enough by themselves.</param>
 internal sealed record CopyRule(int Required, bool HasAllBlocks, Func<PeerId, bool> IsBelieved)
 {
     /// <summary>The recorded holders that have stored the sent blocks.</summary>

@@ -115,7 +115,7 @@ internal sealed class CopyWaiter(
         }
     }
 
-    /// <summary>Lists the members that hold none of some pins. They are not asked, so one that hangs delays nobody.</summary>
+    /// <summary>Lists the members that hold none of some pins. They are not asked, so one that hangs delays no upload.</summary>
     private async Task<List<PeerId>> ListOtherPeersAsync(List<Cid> roots, CancellationToken cancellationToken)
     {
         var members = await consensus.PeersAsync(cancellationToken);

@@ -4,7 +4,7 @@ using Ipld;
 
 namespace Cluster.Consensus.Pinning;
 
-/// <summary>What says how long an earlier content is likely to be kept.</summary>
+/// <summary>The facts that indicate how long an earlier content will be kept.</summary>
 /// <param name="Date">The time at which it was made.</param>
 /// <param name="IsSpared">Whether no limit of a folder ends it.</param>
 internal readonly record struct AncestorLife(DateTimeOffset Date, bool IsSpared);

@@ -8,11 +8,12 @@ namespace Cluster.Consensus.Pinning;
 
 /// <summary>The one rule for bases: it decides how the records say that a root was made from other content. No I/O of its own.</summary>
 /// <param name="intent">The intent.</param>
+/// <param name="predecessor">The user's content that the root follows without having it as its base; undefined if there is none.</param>
 /// <param name="findPin">Returns the pin of a CID; null if there is none.</param>
 /// <param name="getCharge">Returns what the user who keeps the root pays for a content.</param>
 /// <param name="getLife">Returns how long that user is likely to keep it.</param>
 internal sealed class DerivationRule(
-    PinIntent intent, Func<Cid, Pin?> findPin, Func<Cid, ContentCharge> getCharge, Func<Cid, AncestorLife> getLife)
+    PinIntent intent, Cid predecessor, Func<Cid, Pin?> findPin, Func<Cid, ContentCharge> getCharge, Func<Cid, AncestorLife> getLife)
 {
     /// <summary>Returns whether <see cref="Decide"/> can have a result for an intent. Most pins and uploads have no sources.</summary>
     public static bool AppliesTo(in PinIntent intent) => intent.Sources is not null || intent.Purpose is IntentPurpose.SiteVersion;
@@ -23,10 +24,12 @@ internal sealed class DerivationRule(
         var isUser = intent.Scope.Owner is not null;
         var derivation = intent.Purpose switch
         {
+            IntentPurpose.Upload upload when isUser && intent.Sources is null => new() { Charge = ShareWithPredecessor(upload.Bytes) },
             IntentPurpose.Upload upload when isUser => DeriveUsersUpload(sources, upload.Bytes),
             IntentPurpose.Upload upload => DeriveClaim(sources, upload.Bytes),
             IntentPurpose.Change change when isUser => DeriveUsersChange(sources, Math.Max(1, change.Bytes)),
             IntentPurpose.Change change => DeriveClaim(sources, change.Bytes),
+            IntentPurpose.ByCid when predecessor.IsDefined => new() { Charge = ShareWithPredecessor(growth: 0) },
             IntentPurpose.SiteVersion version => version.Site.Owner.Length > 0 ? DeriveSiteVersion() : Derivation.None,
 
             // These bring no blocks, or keep the records that they had. A pin update names its source in its options, as in v1.1.6.
@@ -94,6 +97,9 @@ internal sealed class DerivationRule(
         return new() { Charge = charge, UploadedBytes = parent.AddedBytes };
     }
 
+    /// <summary>The root costs its whole size until its holders have compared it with its predecessor.</summary>
+    private DeltaCharge ShareWithPredecessor(long growth) => new(EstimatedBytes: 0, GetLineage([Ancestor.Unmeasured(predecessor)]), growth);
+
     private Lineage? GetLineage(IReadOnlyList<Ancestor> parents) =>
         SharedCharge.Derive(parents, getCharge, ancestors => AncestorRule.Choose(ancestors, getLife));
 
@@ -111,6 +117,8 @@ internal sealed class DerivationRule(
         // The pieces are paid for while they exist. They are discarded together and expire in order, so the oldest stands for all.
         if (sources.Pieces.Count > 0)
             parents.Add(new(sources.Pieces[0].Cid, wholeBytes - pieceBytes));
+        if (predecessor.IsDefined)
+            parents.Add(Ancestor.Unmeasured(predecessor));
         return new(wholeBytes, GetLineage(parents), addedBytes - pieceBytes);
     }
 }

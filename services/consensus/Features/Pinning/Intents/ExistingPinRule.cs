@@ -7,7 +7,7 @@ using PinOptions = Cluster.Model.PinOptions;
 
 namespace Cluster.Consensus.Pinning;
 
-/// <summary>Tells the caller of a write what has become of the pin that it had already. No I/O.</summary>
+/// <summary>Describes the effect of a write on the pin that its caller had already. No I/O.</summary>
 internal static class ExistingPinRule
 {
     /// <param name="cid">The CID of the pin.</param>

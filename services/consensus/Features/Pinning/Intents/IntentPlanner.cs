@@ -21,7 +21,8 @@ internal sealed class IntentPlanner(
     /// <summary>Completes at once, unless the write lowers the number of holders or changes the parts of a sharded file.</summary>
     public ValueTask<PlannedWrite> PlanAsync(PinIntent intent, CancellationToken cancellationToken)
     {
-        var derivation = DerivationRule.AppliesTo(intent) ? Derive(intent) : Derivation.None;
+        var predecessor = FindPredecessor(intent);
+        var derivation = DerivationRule.AppliesTo(intent) || predecessor.IsDefined ? Derive(intent, predecessor) : Derivation.None;
         if (derivation.Ancestry is { } ancestry)
             intent = intent with { Root = intent.Root with { Ancestry = ancestry } };
         return intent.Purpose switch
@@ -60,7 +61,14 @@ internal sealed class IntentPlanner(
     };
 
     private static PlannedWrite CreatePut(in ClaimPlan plan) =>
-        new(plan.Shown, [StateOperation.Put(plan.Claim)]) { Existing = plan.Existing };
+        new(plan.Shown, [StateOperation.Put(plan.Claim) with { Join = plan.Join }]) { Existing = plan.Existing };
+
+    private static ClaimJoin GetJoin(Overwrite overwrite) => overwrite switch
+    {
+        Overwrite.Replace => ClaimJoin.None,
+        Overwrite.Version => ClaimJoin.Borrowing,
+        _ => ClaimJoin.Relabeling,
+    };
 
     private static bool ChangesShards(Pin before, Pin root) => before.Reference != root.Reference
         || before.Options.Replication != root.Options.Replication || before.Options.ExpireAt != root.Options.ExpireAt;
@@ -119,11 +127,28 @@ internal sealed class IntentPlanner(
         intent.Root is { Cid.Codec: Multicodec.DagPb, Options: { Name.Length: > 0, HasDefaultName: false } options }
         && (options.BaseName == options.Name || state.Folders.Current.Find(new(intent.Scope.Owner ?? "", options.Name)) is not null);
 
-    private Derivation Derive(PinIntent intent)
+    /// <summary>Returns the content that a user's new version follows, if no base says how much the two share; else undefined.</summary>
+    private Cid FindPredecessor(in PinIntent intent)
+    {
+        if (intent.Scope.Owner is not { } owner)
+            return default;
+        var options = intent.Root.Options;
+        var earlier = intent.Purpose switch
+        {
+            IntentPurpose.ByCid => options.PinUpdate,
+            IntentPurpose.Upload when intent.Sources is not { Base.IsDefined: true } && intent.Root.Cid.Codec == Multicodec.DagPb =>
+                state.Folders.Current.Find(new(owner, options.Name))?.Heads.FirstOrDefault()?.Cid ?? default,
+            _ => default,
+        };
+        return earlier == intent.Root.Cid ? default : earlier;
+    }
+
+    private Derivation Derive(PinIntent intent, Cid predecessor)
     {
         var payer = intent.Purpose is IntentPurpose.SiteVersion version ? version.Site.Owner : intent.Scope.Owner ?? "";
         using var snapshot = state.CreateSnapshot();
-        return new DerivationRule(intent, cid => snapshot.Find(cid), cid => snapshot.Owned.GetCharge(payer, cid), GetLife).Decide();
+        var rule = new DerivationRule(intent, predecessor, cid => snapshot.Find(cid), cid => snapshot.Owned.GetCharge(payer, cid), GetLife);
+        return rule.Decide();
 
         AncestorLife GetLife(Cid cid)
         {
@@ -155,7 +180,7 @@ internal sealed class IntentPlanner(
             claim = claim with { Options = claim.Options with { PinUpdate = derivation.PinUpdate } };
         if (derivation.Mark is { } mark)
             claim = claim with { Options = claim.Options with { Metadata = MarkCodec.Write(claim.Options.Metadata, mark) } };
-        plan = plan with { Claim = claim };
+        plan = plan with { Claim = claim, Join = claim.Type == PinType.Data ? GetJoin(overwrite) : ClaimJoin.None };
         if (claim.Type == PinType.Meta)
             return PlanShardedAsync(intent.Scope, CreatePut(plan), isUpload, cancellationToken);
         var receivers = isUpload ? intent.Root.Allocations : null;
@@ -193,7 +218,7 @@ internal sealed class IntentPlanner(
         }
     }
 
-    /// <summary>Plans a request that no list shows. With an empty owner nobody is charged for it.</summary>
+    /// <summary>Plans a request that no list shows. With an empty owner, no user is charged for it.</summary>
     private PlannedWrite PlanHidden(string owner, PinningRequestId id, Pin root, Cid parent, long bytes, DeltaCharge? charge)
     {
         if (owner.Length > 0)

@@ -10,7 +10,7 @@ namespace Cluster.Consensus.Pinning;
 /// </summary>
 internal static class NameOrderRule
 {
-    /// <summary>Scripts give one label to millions of pins. Nobody reads by such a name, and a write must not scan them.</summary>
+    /// <summary>Scripts give one label to millions of pins. No client reads by such a name, and a write must not scan them.</summary>
     private const int MaxNamesakes = 64;
 
     /// <summary>Returns whether a name means another pin of an owner than this one, or may do so.</summary>

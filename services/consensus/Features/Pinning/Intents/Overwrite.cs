@@ -1,6 +1,6 @@
 namespace Cluster.Consensus.Pinning;
 
-/// <summary>What a write may do to a pin that its party has already. <see cref="KeepingRule"/> applies it.</summary>
+/// <summary>The effect of a write on a pin that its party has already. <see cref="KeepingRule"/> applies it.</summary>
 public enum Overwrite
 {
     /// <summary>It replaces all options, as <c>pin add</c> and an edit do.</summary>

@@ -1,6 +1,6 @@
 namespace Cluster.Consensus.Pinning;
 
-/// <summary>What the end of a write will unpin. It counts already, so that a full quota does not prevent its own cure.</summary>
+/// <summary>The content that the end of a write will unpin. It counts already, so that a user can free a full quota.</summary>
 /// <param name="FreesPin">Whether a pin goes.</param>
 /// <param name="Bytes">The bytes that go.</param>
 /// <param name="OnlyShrinks">Whether the root replaces content of which it is a part, and so needs no room at all.</param>

@@ -127,6 +127,11 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
         _capabilities?.SupportsAsync(kind, _getMembers(), cancellationToken) ?? new(OperationKinds.Current.Understood.Contains(kind));
 
     /// <inheritdoc/>
+    /// <remarks>A peer of 2.5.0 would see a joined claim as a pin that needs a review, and write it back again and again.</remarks>
+    public bool JoinsClaims => OlderPeers.Count == 0
+        && _capabilities?.IsKnownToAll(StateOperationKind.JoiningPin, [.. _getMembers().Where(IsTrusted)]) != false;
+
+    /// <inheritdoc/>
     public async Task CaughtUpAsync(CancellationToken cancellationToken)
     {
         await _writer.CatchUp.WaitAsync(() => _writer.KnowsPeers, _clock, cancellationToken);
@@ -138,6 +143,7 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
     {
         cancellationToken.ThrowIfCancellationRequested();
         _capabilities?.ThrowIfUnsupported(operations, _getMembers);
+        operations = StateOperation.LimitJoins(operations, this);
         var values = new ReadOnlyMemory<byte>[operations.Count];
         for (var i = 0; i < values.Length; i++)
             values[i] = ValueOf(operations[i]);
@@ -229,7 +235,8 @@ public sealed partial class CrdtConsensus : IConsensus, ICrdtReplica
             throw new ClusterException(ClusterErrorKind.InvalidArgument, "bad pin object");
         var value = operation.Kind switch
         {
-            StateOperationKind.Pin => KeyAttribution.AddToValue(CopiedMarks.Vouch(PinProtobuf.ToBytes(operation.Pin!)), operation.KeyId),
+            StateOperationKind.Pin => JoinCodec.Write(
+                KeyAttribution.AddToValue(CopiedMarks.Vouch(PinProtobuf.ToBytes(operation.Pin!)), operation.KeyId), operation.Join),
             StateOperationKind.Unpin or StateOperationKind.Review or StateOperationKind.Reallocate or StateOperationKind.Strengthen
                 or StateOperationKind.Recompute or StateOperationKind.FailRequest or StateOperationKind.Expire => [],
             _ => throw OperationKinds.CreateUnknownError(operation.Kind),

@@ -31,6 +31,29 @@ internal sealed partial class CrdtWriter
 
     private static string GetNote(StateOperation removal) => KeyAttribution.CreateNote(removal.Remover, removal.KeyId);
 
+    /// <summary>
+    /// Joins a write with a claim that has arrived since its plan. The set would not keep both, because a node has one value for a key and
+    /// may remove the earlier additions. Returns null if the operation stays as it is.
+    /// </summary>
+    /// <param name="operation">The next operation of the transaction.</param>
+    /// <param name="claims">The claims that its earlier operations have left, where null stands for none.</param>
+    /// <param name="pins">The pinset, with the merges of the transaction.</param>
+    private static StateOperation? Join(StateOperation operation, Dictionary<Cid, Pin?> claims, PinTransaction pins)
+    {
+        if (operation.Kind is not (StateOperationKind.Pin or StateOperationKind.Unpin))
+            return null;
+        var pin = operation.Pin;
+        if (operation.Join != ClaimJoin.None)
+        {
+            if (!claims.TryGetValue(operation.Cid, out var present) && pins.Find(operation.Cid) is { } shown)
+                present = ClaimRule.GetOwn(shown);
+            pin = JoinRule.Join(pin!, operation.Join, present);
+        }
+
+        claims[operation.Cid] = pin is null ? null : ClaimRule.ReadOwn(pin);
+        return ReferenceEquals(pin, operation.Pin) ? null : operation with { Pin = pin };
+    }
+
     /// <summary>Writes the strengthenings into the open node, which has their requests. The pinset must show the merges already.</summary>
     private static void Strengthen(IReadOnlyList<CommitRequest> requests, LocalWrite write)
     {

@@ -212,20 +212,23 @@ internal sealed partial class CrdtWriter : IGroupCommitWriter
         var write = new LocalWrite(transaction, set, automatic, nodes, output);
         List<StateOperation>? conditional = null;
         var strengthens = requests.Any(request => request.Operations.Any(operation => operation.Kind == StateOperationKind.Strengthen));
-        if (strengthens)
+        var joins = requests.Any(request => request.Operations.Any(operation => operation.Join != ClaimJoin.None));
+        if (strengthens || (joins && output.Changes.Count > 0))
             Project(write);
+        var claims = joins ? new Dictionary<Cid, Pin?>() : null;
         foreach (var request in requests)
         {
             for (var i = 0; i < request.Operations.Count; i++)
             {
                 var key = CrdtPinEntry.FromCid(request.Operations[i].Cid);
+                var joined = claims is null ? null : Join(request.Operations[i], claims, transaction);
                 switch (request.Operations[i].Kind)
                 {
                     case StateOperationKind.Pin when RequestedContent.IsOwned(request.Operations[i].Pin!):
                         automatic.Withdraw(key, request.Values![i], nodes);
                         break;
                     case StateOperationKind.Pin:
-                        automatic.Put(key, request.Values![i], nodes);
+                        automatic.Put(key, joined is { } changed ? CrdtConsensus.ValueOf(changed) : request.Values![i], nodes);
                         break;
                     case StateOperationKind.Unpin:
                         automatic.Unpin(key, _core, nodes, GetNote(request.Operations[i]));

@@ -157,10 +157,13 @@ public sealed class RaftConsensus : IConsensus
         _gate.SupportsAsync(kind, cancellationToken);
 
     /// <inheritdoc/>
+    public bool JoinsClaims => _capabilities.IsKnownToAll(StateOperationKind.JoiningPin, _node.Members);
+
+    /// <inheritdoc/>
     public ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        operations = _gate.Admit(operations);
+        operations = _gate.Admit(StateOperation.LimitJoins(operations, this));
         var values = OperationMarks.Insert(operations).ConvertAll(ValueOf);
 
         // From here on the operations will be written: a caller that goes away does not undo what was accepted.

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Cluster.Consensus.Replication;
 using Cluster.Model;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.RaftStore;
 using Ipld;
@@ -24,6 +25,8 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
     {
         switch (operation.Kind)
         {
+            case StateOperationKind.Pin when operation.Join != ClaimJoin.None:
+                return [(byte)StateOperationKind.JoiningPin, (byte)operation.Join, .. PinRecord.ToBytes(operation.Pin!)];
             case StateOperationKind.Pin or StateOperationKind.Strengthen or StateOperationKind.FailRequest:
                 return [(byte)operation.Kind, .. PinRecord.ToBytes(operation.Pin!)];
             case StateOperationKind.Unpin:
@@ -107,6 +110,8 @@ public sealed record RaftEntry(PeerId Origin, RaftWriteId Id, IReadOnlyList<Stat
                 case StateOperationKind.Pin or StateOperationKind.Strengthen or StateOperationKind.FailRequest:
                     var pin = PinRecord.Read(operation[1..]);
                     return pin.Cid.IsDefined ? new((StateOperationKind)operation[0], pin.Cid, pin) : throw new FormatException("a pin in the Raft log has no CID");
+                case StateOperationKind.JoiningPin when (ClaimJoin)operation[1] is ClaimJoin.Relabeling or ClaimJoin.Borrowing:
+                    return Decode([(byte)StateOperationKind.Pin, .. operation[2..]]) with { Join = (ClaimJoin)operation[1] };
                 case StateOperationKind.Unpin:
                     return StateOperation.Remove(Cid.FromBytes(operation[1..]));
                 case StateOperationKind.Review or StateOperationKind.Expire when operation.Length > 17:

@@ -137,6 +137,9 @@ internal sealed class RaftStateMachine
         transaction.KeyId = operation.KeyId;
         switch (operation.Kind)
         {
+            case StateOperationKind.Pin when operation.Join != ClaimJoin.None && transaction.Find(operation.Cid) is { } present:
+                transaction.Put(JoinRule.Join(operation.Pin!, operation.Join, ClaimRule.GetOwn(present)));
+                break;
             case StateOperationKind.Pin:
                 transaction.Put(operation.Pin!);
                 break;
