@@ -54,6 +54,19 @@ public sealed partial class ClusterClient
         }
     }
 
+    /// <summary>Sends the last request of a push.</summary>
+    internal Task<Contracts.Api.V1.ChangeFolderResponse> PushAsync(
+        GoQuery parameters, MultipartUpload upload, CancellationToken cancellationToken)
+    {
+        var request = new HttpRequest("POST", "/add?" + parameters)
+        {
+            Body = upload.WriteAsync,
+            ContentType = upload.ContentType,
+            IsBodyRepeatable = true,
+        };
+        return ReadAsync(request, ParseMessage<Contracts.Api.V1.ChangeFolderResponse>, cancellationToken);
+    }
+
     private static string GetCallPath(IMessage request) => ApiJson.GetCallPath(GetMethod(request));
 
     private static MethodDescriptor GetMethod(IMessage request) =>

@@ -12,6 +12,9 @@ public sealed record UploadPart(string Name, string ContentType, Func<Cancellati
 {
     /// <summary>Source of the content: a local path or a URL; empty for none.</summary>
     public string AbsolutePath { get; init; } = string.Empty;
+
+    /// <summary>The mode and the time, which a peer stores if the format is <see cref="PartAttributes.Format"/>.</summary>
+    public Ipld.EntryAttributes Attributes { get; init; }
 }
 
 /// <summary>The multipart body of <c>POST /add</c>. Parts are opened when they are sent.</summary>
@@ -48,7 +51,8 @@ public sealed class MultipartUpload(IAsyncEnumerable<UploadPart> parts)
             first = false;
             if (part.AbsolutePath.Length > 0)
                 head.Append("Abspath-Encoded: ").Append(GoQuery.Escape(part.AbsolutePath)).Append("\r\n");
-            head.Append("Content-Disposition: form-data; name=\"file\"; filename=\"").Append(GoQuery.Escape(part.Name)).Append("\"\r\n");
+            head.Append("Content-Disposition: form-data; name=\"").Append(PartAttributes.ToFieldName(part.Attributes));
+            head.Append("\"; filename=\"").Append(GoQuery.Escape(part.Name)).Append("\"\r\n");
             head.Append("Content-Type: ").Append(part.ContentType).Append("\r\n\r\n");
             await output.WriteAsync(Encoding.ASCII.GetBytes(head.ToString()), cancel);
             await using var content = await part.Open(cancel);

@@ -18,6 +18,10 @@ public sealed class FolderReader(BlockBatchSource source)
         _ => UnixFsType.File,
     };
 
+    /// <summary>Returns the mode and the time of an entry.</summary>
+    public async Task<EntryAttributes> GetAttributesAsync(Cid cid, CancellationToken cancellationToken) =>
+        await ReadAsync(cid, cancellationToken) is { } node ? EntryAttributes.FromNode(node.Fields) : default;
+
     /// <summary>Returns whether an entry exists and is a directory.</summary>
     public async Task<bool> IsDirectoryAsync(FolderEntry? entry, CancellationToken cancellationToken) =>
         entry is { Cid: var cid } && await GetTypeAsync(cid, cancellationToken) == UnixFsType.Directory;

@@ -59,6 +59,9 @@ public sealed record ImportPart(string Path, ImportPartKind Kind, Stream Content
 {
     /// <summary>The leaves of a file that <see cref="FileLeaves"/> has split already. Its content is not read then.</summary>
     public IAsyncEnumerator<FileLeaf>? Leaves { get; init; }
+
+    /// <summary>The mode and the time to store. A part with <see cref="Leaves"/> must have none.</summary>
+    public EntryAttributes Attributes { get; init; }
 }
 
 /// <summary>Parameters of an import.</summary>

@@ -63,6 +63,18 @@ internal sealed class ImportDirectory
         return current;
     }
 
+    /// <summary>Gives the directory a mode and a time. Empty attributes change nothing.</summary>
+    public void SetAttributes(EntryAttributes attributes)
+    {
+        if (attributes.IsEmpty)
+        {
+            return;
+        }
+
+        _node.Attributes = attributes;
+        _root = null;
+    }
+
     /// <summary>Adds a finished file or symlink; one of the same name is replaced.</summary>
     /// <exception cref="ImportException">A directory of that name exists.</exception>
     public void Put(string name, Cid cid, ulong cumulativeSize)

@@ -14,6 +14,7 @@ internal sealed class UnixFsImporter
     private readonly IBlockSink _blocks;
     private readonly IImportOutput _output;
     private readonly PartCursor _cursor;
+    private readonly EntryImporter _entries;
     private ImportDirectory? _root;
     private string _outputPrefix = "";
     private Cid _lastFile;
@@ -22,7 +23,7 @@ internal sealed class UnixFsImporter
     public UnixFsImporter(ImportOptions options, IBlockSink blocks, IImportOutput output, PartCursor cursor)
     {
         _prefix = GetPrefix(options);
-        options.Shape.Validate();
+        _entries = new EntryImporter(options, blocks);
         _options = options;
         _blocks = blocks;
         _output = output;
@@ -57,7 +58,7 @@ internal sealed class UnixFsImporter
 
         if (node.Directory is { } directory)
         {
-            await AddEntriesAsync("", directory, cancellationToken).ConfigureAwait(false);
+            await AddEntriesAsync("", directory, node.Part?.Attributes ?? default, cancellationToken).ConfigureAwait(false);
         }
         else
         {
@@ -95,12 +96,13 @@ internal sealed class UnixFsImporter
         return rootCid;
     }
 
-    private async ValueTask AddEntriesAsync(string path, string directory, CancellationToken cancellationToken)
+    private async ValueTask AddEntriesAsync(string path, string directory, EntryAttributes attributes, CancellationToken cancellationToken)
     {
-        if (path.Length > 0)
+        if (path.Length > 0 || !attributes.IsEmpty)
         {
             var root = await RootAsync(cancellationToken).ConfigureAwait(false);
-            await root.MakePathAsync(path, cancellationToken).ConfigureAwait(false);
+            var made = path.Length > 0 ? await root.MakePathAsync(path, cancellationToken).ConfigureAwait(false) : root;
+            made.SetAttributes(attributes);
         }
 
         var entries = new UploadEntries(_cursor, directory);
@@ -110,7 +112,7 @@ internal sealed class UnixFsImporter
             var entryPath = ImportPath.Join(path, entries.Name);
             if (entries.Node.Directory is { } child)
             {
-                await AddEntriesAsync(entryPath, child, cancellationToken).ConfigureAwait(false);
+                await AddEntriesAsync(entryPath, child, entries.Node.Part?.Attributes ?? default, cancellationToken).ConfigureAwait(false);
             }
             else
             {
@@ -131,13 +133,13 @@ internal sealed class UnixFsImporter
         var stored = path.Length == 0 ? added.Cid.ToString() : path;
         var slash = stored.LastIndexOf('/');
         var parent = slash < 0 ? root : await root.MakePathAsync(stored[..slash], cancellationToken).ConfigureAwait(false);
-        parent.Put(stored[(slash + 1)..], added.Cid, added.CumulativeSize);
+        parent.Put(stored[(slash + 1)..], added.Cid, added.Size);
         // Kubo reports a file without a name under its CID, and JavaScript clients build their links from that.
         var reported = _options.FollowsKubo && _outputPrefix.Length == 0 ? stored : path;
-        await OutputAsync(reported, added.Cid, added.CumulativeSize, cancellationToken).ConfigureAwait(false);
+        await OutputAsync(reported, added.Cid, added.Size, cancellationToken).ConfigureAwait(false);
     }
 
-    private async ValueTask<DagRoot> AddFileAsync(string path, ImportPart part, CancellationToken cancellationToken)
+    private async ValueTask<FolderEntry> AddFileAsync(string path, ImportPart part, CancellationToken cancellationToken)
     {
         var name = _options.FollowsKubo ? ImportPath.Join(_outputPrefix, path) : path;
         var content = _options.Progress ? new ProgressStream(part.Content, name, _output) : part.Content;
@@ -147,21 +149,13 @@ internal sealed class UnixFsImporter
             throw new ImportException("missing file path or URL, can't create filestore reference");
         }
 
-        var layout = new FileDagBuilder(_prefix, _options.RawLeaves, _options.Shape, chunker, _blocks) { StoredLeaves = part.Leaves };
-        return _options.Trickle
-            ? await layout.BuildTrickleAsync(cancellationToken).ConfigureAwait(false)
-            : await layout.BuildBalancedAsync(cancellationToken).ConfigureAwait(false);
+        return await _entries.AddFileAsync(chunker, part.Leaves, part.Attributes, cancellationToken).ConfigureAwait(false);
     }
 
-    private async ValueTask<DagRoot> AddSymlinkAsync(ImportPart part, CancellationToken cancellationToken)
+    private async ValueTask<FolderEntry> AddSymlinkAsync(ImportPart part, CancellationToken cancellationToken)
     {
-        MultihashSum.EnsureSupported(_prefix.HashCode);
         var target = await ReadTargetAsync(part.Content, cancellationToken).ConfigureAwait(false);
-        var data = new UnixFsNode { Type = UnixFsType.Symlink, Data = target }.Encode();
-        var block = DagPbNode.Encode([], data);
-        var cid = _prefix.Sum(Multicodec.DagPb, block);
-        await _blocks.WriteAsync(new IpldBlock(cid, block, (ulong)block.Length), cancellationToken).ConfigureAwait(false);
-        return new DagRoot(cid, (ulong)block.Length, 0);
+        return await _entries.AddSymlinkAsync(target, part.Attributes, cancellationToken).ConfigureAwait(false);
     }
 
     private static async ValueTask<byte[]> ReadTargetAsync(Stream content, CancellationToken cancellationToken)

@@ -8,7 +8,6 @@ namespace Ipld;
 internal sealed partial class DirectoryNode
 {
     private readonly Dictionary<TablePlace, DagPbLink> _unread = [];
-    private UnixFsNode? _stored;
     private long _storedBytes;
     private int _storedEntries;
 
@@ -24,7 +23,7 @@ internal sealed partial class DirectoryNode
                 : throw CreateMalformedError();
         }
 
-        var directory = new DirectoryNode(prefix, shape) { _stored = root.Fields };
+        var directory = new DirectoryNode(prefix, shape) { Attributes = EntryAttributes.FromNode(root.Fields) };
         directory._storedBytes = directory._estimate;
         if (isSharded)
         {
@@ -115,8 +114,6 @@ internal sealed partial class DirectoryNode
         Set(name, link.Cid, link.Size);
         (_storedBytes, _storedEntries) = (_storedBytes + Measure(_entries[name]), _storedEntries + 1);
     }
-
-    private UnixFsNode WithAttributes(UnixFsNode root) => _stored is null ? root : root with { Mode = _stored.Mode, Mtime = _stored.Mtime };
 
     private TablePlace GetPlace(ulong hash, int depth) => new(hash & (ulong.MaxValue << (64 - (depth * _slotBits))), depth);
 

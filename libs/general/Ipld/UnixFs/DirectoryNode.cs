@@ -27,6 +27,17 @@ internal sealed partial class DirectoryNode
         _estimate = shape.MeasuresBlocks ? EmptyBlockSize : 0;
     }
 
+    /// <summary>The mode and the time in the root block.</summary>
+    public EntryAttributes Attributes
+    {
+        get;
+        set
+        {
+            _estimate += Measure(value) - Measure(field);
+            field = value;
+        }
+    }
+
     public bool Contains(string name) => _entries.ContainsKey(name);
 
     /// <summary>Adds an entry or replaces the one of that name.</summary>
@@ -71,7 +82,7 @@ internal sealed partial class DirectoryNode
         }
         else
         {
-            Add(Sorted(), WithAttributes(new UnixFsNode { Type = UnixFsType.Directory }), encoded);
+            Add(Sorted(), Attributes.ApplyTo(new UnixFsNode { Type = UnixFsType.Directory }), encoded);
         }
 
         return encoded;
@@ -106,7 +117,7 @@ internal sealed partial class DirectoryNode
 
         var used = bits.AsMemory(bits.AsSpan().IndexOfAnyExcept((byte)0));
         var table = new UnixFsNode { Type = UnixFsType.HamtShard, Data = used, HashType = MultihashCode.Murmur3, Fanout = (ulong)_shape.HamtFanout };
-        return Add(links, depth == 0 ? WithAttributes(table) : table, encoded);
+        return Add(links, depth == 0 ? Attributes.ApplyTo(table) : table, encoded);
     }
 
     private DagPbLink Add(IReadOnlyList<DagPbLink> links, UnixFsNode data, List<IpldBlock> encoded)
@@ -133,6 +144,10 @@ internal sealed partial class DirectoryNode
     private int Measure(DagPbLink link) => _shape.MeasuresBlocks
         ? ProtobufWriter.BytesSize(ProtobufWriter.BytesSize(link.Cid.Bytes.Length) + ProtobufWriter.BytesSize(link.NameBytes.Length) + ProtobufWriter.VarintSize(link.Size))
         : link.NameBytes.Length + link.Cid.Bytes.Length;
+
+    private int Measure(EntryAttributes attributes) => _shape.MeasuresBlocks && !attributes.IsEmpty
+        ? ProtobufWriter.BytesSize(attributes.ApplyTo(new() { Type = UnixFsType.Directory }).Encode().Length) - EmptyBlockSize
+        : 0;
 
     private int Slot(ulong hash, int depth) => (int)(hash >> (64 - (_slotBits * (depth + 1)))) & (_shape.HamtFanout - 1);
 

@@ -24,6 +24,9 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, DagShape 
     /// <summary>Leaves that were written earlier, and that take the place of the chunker's pieces.</summary>
     public IAsyncEnumerator<FileLeaf>? StoredLeaves { get; init; }
 
+    /// <summary>The mode and the time of the root. With them, the leaves must be neither raw nor stored.</summary>
+    public EntryAttributes Attributes { get; init; }
+
     /// <summary>Writes the leaves of a layout without its nodes.</summary>
     public async ValueTask WriteLeavesAsync(bool isTrickle, CancellationToken cancellationToken)
     {
@@ -37,15 +40,19 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, DagShape 
     {
         if (await IsDoneAsync(cancellationToken).ConfigureAwait(false))
         {
-            return await WriteLeafAsync(default, UnixFsType.File, cancellationToken).ConfigureAwait(false);
+            return Attributes.IsEmpty
+                ? await WriteLeafAsync(default, UnixFsType.File, cancellationToken).ConfigureAwait(false)
+                : await WriteOnlyLeafAsync(default, cancellationToken).ConfigureAwait(false);
         }
 
-        var root = await NextLeafAsync(UnixFsType.File, cancellationToken).ConfigureAwait(false);
+        var root = Attributes.IsEmpty
+            ? await NextLeafAsync(UnixFsType.File, cancellationToken).ConfigureAwait(false)
+            : await WriteFirstLeafAsync(cancellationToken).ConfigureAwait(false);
         for (var depth = 1; !await IsDoneAsync(cancellationToken).ConfigureAwait(false); depth++)
         {
             var node = new InnerNode();
             node.Add(root);
-            root = await FillBalancedAsync(node, depth, cancellationToken).ConfigureAwait(false);
+            root = await FillBalancedAsync(node, depth, isTop: true, cancellationToken).ConfigureAwait(false);
         }
 
         return root;
@@ -53,16 +60,35 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, DagShape 
 
     public ValueTask<DagRoot> BuildTrickleAsync(CancellationToken cancellationToken) => FillTrickleAsync(-1, cancellationToken);
 
-    private async ValueTask<DagRoot> FillBalancedAsync(InnerNode node, int depth, CancellationToken cancellationToken)
+    private async ValueTask<DagRoot> FillBalancedAsync(InnerNode node, int depth, bool isTop, CancellationToken cancellationToken)
     {
         while (node.Count < shape.MaxFileLinks && !await IsDoneAsync(cancellationToken).ConfigureAwait(false))
         {
             node.Add(depth == 1
                 ? await NextLeafAsync(UnixFsType.File, cancellationToken).ConfigureAwait(false)
-                : await FillBalancedAsync(new InnerNode(), depth - 1, cancellationToken).ConfigureAwait(false));
+                : await FillBalancedAsync(new InnerNode(), depth - 1, isTop: false, cancellationToken).ConfigureAwait(false));
         }
 
-        return await WriteNodeAsync(node, cancellationToken).ConfigureAwait(false);
+        var isRoot = isTop && !Attributes.IsEmpty && await IsDoneAsync(cancellationToken).ConfigureAwait(false);
+        return await WriteNodeAsync(node, isRoot ? Attributes : default, cancellationToken).ConfigureAwait(false);
+    }
+
+    // The first leaf has the attributes only if no other follows. Finding that out overwrites the chunker's piece.
+    private async ValueTask<DagRoot> WriteFirstLeafAsync(CancellationToken cancellationToken)
+    {
+        using var copy = MemoryPool<byte>.Shared.Rent(chunker.Current.Length);
+        var content = copy.Memory[..chunker.Current.Length];
+        chunker.Current.CopyTo(content);
+        _hasPiece = false;
+        return await IsDoneAsync(cancellationToken).ConfigureAwait(false)
+            ? await WriteOnlyLeafAsync(content, cancellationToken).ConfigureAwait(false)
+            : await WriteLeafAsync(content, UnixFsType.File, cancellationToken).ConfigureAwait(false);
+    }
+
+    private ValueTask<DagRoot> WriteOnlyLeafAsync(ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    {
+        var fields = new UnixFsNode { Type = UnixFsType.File, FileSize = (ulong)content.Length };
+        return WriteBlockAsync([], Attributes.ApplyTo(content.IsEmpty ? fields : fields with { Data = content }), cancellationToken);
     }
 
     // Leaves first, then subtrees of depth 1, four times, of depth 2, four times, and so on; the root (-1) without end.
@@ -87,7 +113,7 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, DagShape 
             }
         }
 
-        return await WriteNodeAsync(node, cancellationToken).ConfigureAwait(false);
+        return await WriteNodeAsync(node, maxDepth == -1 ? Attributes : default, cancellationToken).ConfigureAwait(false);
     }
 
     // The chunker is called again at the end of the content, as in boxo; progress objects show these calls.
@@ -175,14 +201,19 @@ internal sealed class FileDagBuilder(CidPrefix prefix, bool rawLeaves, DagShape 
         return new DagRoot(cid, size, (ulong)length);
     }
 
-    private async ValueTask<DagRoot> WriteNodeAsync(InnerNode node, CancellationToken cancellationToken)
+    private ValueTask<DagRoot> WriteNodeAsync(InnerNode node, EntryAttributes attributes, CancellationToken cancellationToken)
     {
-        var data = new UnixFsNode { Type = UnixFsType.File, FileSize = node.FileSize, BlockSizes = node.BlockSizes }.Encode();
-        var block = DagPbNode.Encode(node.Links, data, shape.WritesDataFirst);
+        var fields = new UnixFsNode { Type = UnixFsType.File, FileSize = node.FileSize, BlockSizes = node.BlockSizes };
+        return WriteBlockAsync(node.Links, attributes.ApplyTo(fields), cancellationToken);
+    }
+
+    private async ValueTask<DagRoot> WriteBlockAsync(List<DagPbLink> links, UnixFsNode fields, CancellationToken cancellationToken)
+    {
+        var block = DagPbNode.Encode(links, fields.Encode(), shape.WritesDataFirst);
         var cid = _nodePrefix.Sum(Multicodec.DagPb, block);
-        var cumulativeSize = DagPbNode.CumulativeSize(block.Length, node.Links);
+        var cumulativeSize = DagPbNode.CumulativeSize(block.Length, links);
         await blocks.WriteAsync(new IpldBlock(cid, block, cumulativeSize), cancellationToken).ConfigureAwait(false);
-        return new DagRoot(cid, cumulativeSize, node.FileSize);
+        return new DagRoot(cid, cumulativeSize, fields.ContentSize);
     }
 
     private sealed class InnerNode

@@ -17,7 +17,9 @@ public sealed record DeltaOptions
     public required GoQuery Parameters { get; init; }
 
     /// <summary>Reads the content from its start. It is called again if the known blocks have changed during the upload.</summary>
-    public required Func<CancellationToken, IAsyncEnumerable<UploadPart>> ReadParts { get; init; }
+    /// <remarks>A <see cref="PushUpload"/> gets its blocks from its caller instead.</remarks>
+    public Func<CancellationToken, IAsyncEnumerable<UploadPart>> ReadParts { get; init; } =
+        static _ => AsyncEnumerable.Empty<UploadPart>();
 
     /// <summary>Identifies the content on the client, such as by the machine and the paths, so that a later run finds its pieces.</summary>
     public required string Source { get; init; }
@@ -33,6 +35,12 @@ public sealed record DeltaOptions
 
     /// <summary>Whether the holders' last hashes of the base and the pieces are accepted, although they precede this run.</summary>
     public bool TrustsBase { get; init; }
+
+    /// <summary>Whether the client knows the blocks of the base, so that they need not be listed.</summary>
+    public bool KnowsBase { get; init; }
+
+    /// <summary>Whether the root becomes a part of the folder that <see cref="Parameters"/> name.</summary>
+    public bool IsPush { get; init; }
 
     /// <summary>Whether the content is meant to join the base and not to replace it, so that having nothing in common is normal.</summary>
     public bool IsAddition { get; init; }

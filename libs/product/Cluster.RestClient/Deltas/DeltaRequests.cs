@@ -12,16 +12,28 @@ namespace Cluster.RestClient;
 /// <summary>Sends the requests of one delta, and repeats those that break off. It sends one request at a time.</summary>
 internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, TimeProvider timeProvider)
 {
+    /// <summary>A push runs unattended, often on a slow link, and a break loses all of its last request.</summary>
+    private const int MaxUntimedPushBytes = 4 << 20;
+
+    private const int MaxConflicts = 8;
+
     private readonly string _run = RandomNumberGenerator.GetHexString(32);
     private readonly string _key = CreateKey(options);
-    private readonly RequestSizer _sizer = new(options.ContentBytes);
+    private readonly RequestSizer _sizer = new(options.ContentBytes, options.IsPush ? MaxUntimedPushBytes : double.PositiveInfinity);
     private string _keptBase = string.Empty;
     private bool _hasSentPiece;
+    private int _conflicts;
 
     /// <summary>The CID of the base that the last list has named; empty if there is none. A damaged base is named without blocks.</summary>
     public string Base { get; private set; } = string.Empty;
 
     public bool HasBase => Base.Length > 0;
+
+    /// <summary>Whether the last list has said that a copy of the base is damaged.</summary>
+    public bool IsBaseDamaged { get; private set; }
+
+    /// <summary>The result of a push, once its root has been sent.</summary>
+    public ChangeFolderResponse? Change { get; private set; }
 
     /// <summary>Whether the cluster keeps pieces of this upload, as far as the client knows.</summary>
     public bool HasPieces { get; private set; }
@@ -111,14 +123,18 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         Upload = _key,
         Run = _run,
         TrustBase = options.TrustsBase,
+        NamesBaseOnly = options.KnowsBase,
+        Owner = options.Parameters.Get("owner"),
     };
 
     private async IAsyncEnumerable<KnownBlocks> ReadPagesAsync(
         ListKnownBlocksRequest request, KnownBlockSet known, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Base = string.Empty;
+        IsBaseDamaged = false;
         await foreach (var page in client.CallStreamAsync<KnownBlocks>(request, cancellationToken))
         {
+            IsBaseDamaged |= page.Damaged;
             if (page.Base.Length > 0)
                 Base = page.Base;
             else
@@ -152,7 +168,11 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         };
         try
         {
-            var peers = await client.AddPartAsync(CreateQuery(isPiece ? "piece" : "delta"), upload, cancellationToken);
+            IReadOnlyList<PeerId>? peers = null;
+            if (options.IsPush && !isPiece)
+                Change = await client.PushAsync(CreateQuery("push").Set("conflicts", $"{_conflicts}"), upload, cancellationToken);
+            else
+                peers = await client.AddPartAsync(CreateQuery(isPiece ? "piece" : "delta"), upload, cancellationToken);
             var length = car?.SectionBytes ?? 0;
             _sizer.Succeed(length, timeProvider.GetElapsedTime(started));
             return (peers, length);
@@ -195,6 +215,11 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
             try
             {
                 return await send();
+            }
+            catch (ClusterApiException error) when (error.Cause == ErrorCause.VersionConflict && _conflicts < MaxConflicts)
+            {
+                // Another change of the folder has come first. The peer rejects the repetition if that has touched the pushed path.
+                _conflicts++;
             }
             catch (ClusterApiException error)
                 when (options.WantsPieces && HasListed && DeltaFailure.MayPass(error, hadPeers: _hasSentPiece || outage is not null))

@@ -40,6 +40,14 @@ internal sealed class KnownBlockSet
         }
     }
 
+    /// <summary>Adds a block that the client knows the base to have.</summary>
+    public void Add(Cid block)
+    {
+        Span<byte> list = stackalloc byte[DeltaFormat.FingerprintBytes];
+        BinaryPrimitives.WriteUInt64BigEndian(list, DeltaFormat.GetFingerprint(block));
+        Add(list);
+    }
+
     /// <summary>Returns whether a list has named a block.</summary>
     public bool Contains(Cid block)
     {

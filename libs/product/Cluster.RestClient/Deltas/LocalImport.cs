@@ -65,7 +65,10 @@ internal sealed class LocalImport(DeltaOptions options, BaseProbe? probe = null)
             };
             await using var content = await part.Open(cancellationToken);
             var observed = probe is not null && kind == ImportPartKind.File ? probe.Observe(content) : content;
-            yield return new(ImportPath.FromFileName(GoQuery.Escape(part.Name)), kind, observed, part.AbsolutePath);
+            yield return new(ImportPath.FromFileName(GoQuery.Escape(part.Name)), kind, observed, part.AbsolutePath)
+            {
+                Attributes = part.Attributes,
+            };
         }
     }
 }

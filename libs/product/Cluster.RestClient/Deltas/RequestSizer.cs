@@ -5,7 +5,8 @@ namespace Cluster.RestClient;
 /// cut off is lost as a whole. No I/O. Not thread-safe.
 /// </summary>
 /// <param name="contentBytes">The size of the upload.</param>
-internal sealed class RequestSizer(long contentBytes)
+/// <param name="untimedBytes">The most bytes of a request that cannot end early, until the speed of the link is known.</param>
+internal sealed class RequestSizer(long contentBytes, double untimedBytes = double.PositiveInfinity)
 {
     /// <summary>It leaves time for the bytes that are still in the buffers of the connection.</summary>
     public static readonly TimeSpan TargetDuration = TimeSpan.FromSeconds(20);
@@ -21,7 +22,7 @@ internal sealed class RequestSizer(long contentBytes)
     private double _ceiling = double.PositiveInfinity;
 
     /// <summary>The size that the last slow request has reached in its time.</summary>
-    private double _timely = double.PositiveInfinity;
+    private double _timely = untimedBytes;
 
     /// <summary>Returns whether a request that is being sent should take no further block.</summary>
     public bool IsFull(long bytes, TimeSpan elapsed) =>

@@ -46,6 +46,7 @@ public static class FolderRecordCodec
             ("paths", FormatPaths(version.CoveringPaths)),
             .. ListPurgeFields(version),
             ("requests", string.Join(' ', version.Requests)),
+            .. ListPushFields(version),
             ("author", version.Author),
             ("message", version.Message),
             ("dropped", version.IsDropped ? 1 : 0),
@@ -78,6 +79,7 @@ public static class FolderRecordCodec
                 Paths = ParsePaths(ReadText(pin, ReadText(pin, "purged").Length > 0 ? "unpurged" : "paths")),
                 PurgedDirectories = [.. SplitPaths(ReadText(pin, "purged")).Select(static directory => directory[1..])],
                 Requests = ReadText(pin, "requests") is { Length: > 0 } keys ? keys.Split(' ') : [],
+                PushSource = ReadText(pin, "source"),
                 Author = ReadText(pin, "author"),
                 Created = since,
                 Message = ReadText(pin, "message"),
@@ -111,6 +113,9 @@ public static class FolderRecordCodec
 
     private static (string, IConvertible)[] ListSizeFields(FolderVersion version) =>
         version.AddedBytes is { } bytes ? [("added", bytes)] : [];
+
+    private static (string, IConvertible)[] ListPushFields(FolderVersion version) =>
+        version.PushSource.Length == 0 ? [] : [("source", version.PushSource)];
 
     private static (string, IConvertible)[] ListCalendarFields(FolderLimits limits) => !limits.Calendar.IsSet ? [] :
     [

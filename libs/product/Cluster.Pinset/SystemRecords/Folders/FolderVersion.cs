@@ -42,6 +42,9 @@ public sealed record FolderVersion(FolderKey Folder, string Id, Cid Cid, FolderV
     /// <summary>The keys of the requests with an ID that have made it, by which their repetitions are recognized.</summary>
     public IReadOnlyList<string> Requests { get; init; } = [];
 
+    /// <summary>The text by which the client that has pushed it recognizes its versions; empty if no push has made it.</summary>
+    public string PushSource { get; init; } = string.Empty;
+
     public string Author { get; init; } = string.Empty;
 
     public DateTimeOffset Created { get; init; }
