@@ -53,6 +53,7 @@ internal static class AddCommand
             Option.Boolean("With --format car, accept a file that lacks blocks, such as one part of several", "partial"),
             Option.Text("Shape of a file's tree of blocks: balanced or trickle", "layout"),
             .. UploadFilter.Options,
+            .. PreserveOptions.Options,
             ProfileOption.Option,
             Option.Text("Cut files into blocks by size-BYTES or rabin-MIN-AVG-MAX", "chunker", "s") with { Default = "size-262144" },
             Option.Boolean("Store file data without a UnixFS wrapper", "raw-leaves"),
@@ -97,7 +98,8 @@ internal static class AddCommand
         var sources = UploadSources.Open(paths, recursive, filter, session.Endpoints, input);
         if (invocation.Channels.IsTerminal && !invocation.IsGiven("name"))
             options = options with { Name = sources.SingleName };
-        var parameters = ProfileOption.Apply(invocation, Parameters(invocation, options, wrap));
+        sources.Preserved = PreserveOptions.FromOptions(invocation, "raw-leaves", "nocopy");
+        var parameters = sources.Preserved.Apply(ProfileOption.Apply(invocation, Parameters(invocation, options, wrap)));
         if (isCar && !invocation.Boolean("partial"))
             parameters.Set("whole", "true");
 

@@ -23,6 +23,10 @@ internal sealed class AddProgress
     public static AddProgress? Create(StandardStreams streams, UploadSources sources, bool quiet) =>
         quiet || !streams.IsTerminal ? null : new AddProgress(streams.Error, sources.TotalBytes());
 
+    /// <inheritdoc cref="Create(StandardStreams, UploadSources, bool)"/>
+    public static AddProgress? Create(StandardStreams streams, long totalBytes, bool quiet) =>
+        quiet || !streams.IsTerminal ? null : new AddProgress(streams.Error, totalBytes);
+
     public void Report(long sent)
     {
         lock (_gate)

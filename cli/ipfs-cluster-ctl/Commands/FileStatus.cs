@@ -26,17 +26,19 @@ internal readonly record struct FileStatus(FileKind Kind, long Size)
             return ReadOnWindows(path, followLinks || Path.EndsInDirectorySeparator(path));
         if (Platform.CLibrary.ReadStatus(path, followLinks) is not var (mode, size, _))
             return (default, GetErrorText());
-        var kind = (mode & 0xf000) switch
-        {
-            0x8000 => FileKind.Regular,
-            0x4000 => FileKind.Folder,
-            0xa000 => FileKind.Symlink,
-            0x1000 => FileKind.NamedPipe,
-            0xc000 => FileKind.Socket,
-            _ => FileKind.Device,
-        };
-        return (new FileStatus(kind, size), null);
+        return (new FileStatus(GetKind(mode), size), null);
     }
+
+    /// <summary>Returns the type in a mode of Unix.</summary>
+    public static FileKind GetKind(int mode) => (mode & 0xf000) switch
+    {
+        0x8000 => FileKind.Regular,
+        0x4000 => FileKind.Folder,
+        0xa000 => FileKind.Symlink,
+        0x1000 => FileKind.NamedPipe,
+        0xc000 => FileKind.Socket,
+        _ => FileKind.Device,
+    };
 
     /// <summary>Returns the target of a link byte by byte: it need not be UTF-8.</summary>
     public static (byte[] Target, string? Error) ReadLink(string path)
@@ -78,7 +80,7 @@ internal readonly record struct FileStatus(FileKind Kind, long Size)
     }
 
     /// <summary>In the wording of Go's programs, which begins with a small letter.</summary>
-    private static string GetErrorText()
+    public static string GetErrorText()
     {
         var text = new StringBuilder(Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError()));
         text[0] = char.ToLowerInvariant(text[0]);

@@ -78,7 +78,7 @@ internal static class FolderWalk
     public static CommandException Unrecognized(string path, string kind) =>
         new(string.Empty, $"unrecognized file type for {path}: it is {kind}; files, directories and symbolic links can be added");
 
-    private static bool IsUnicode(string path) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(path)) == path;
+    public static bool IsUnicode(string path) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(path)) == path;
 
     private static IEnumerator<string> GetNames(string folder)
     {

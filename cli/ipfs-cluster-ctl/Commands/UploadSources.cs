@@ -38,6 +38,9 @@ internal sealed class UploadSources
     /// <summary>The name of a directory in which the upload has all sources; empty for none.</summary>
     public string Parent { get; set; } = string.Empty;
 
+    /// <summary>The attributes of the local files that are stored.</summary>
+    public PreserveOptions Preserved { get; set; }
+
     /// <summary>The full paths; null if one source is a URL or a stream, which cannot be read again.</summary>
     public IEnumerable<string>? LocalPaths =>
         _sources.TrueForAll(static source => source.Open is null) ? _sources.Select(static source => source.Path) : null;
@@ -109,6 +112,7 @@ internal sealed class UploadSources
                 yield return new UploadPart(file.Name, ContentType(file.Status.Kind), _ => Task.FromResult(Noting(() => OpenContent(file))))
                 {
                     AbsolutePath = file.Status.Kind == FileKind.Symlink ? string.Empty : file.Path,
+                    Attributes = Noting(() => Preserved.Read(file.Path)),
                 };
             }
         }

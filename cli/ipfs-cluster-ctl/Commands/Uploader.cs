@@ -115,7 +115,7 @@ internal sealed class Uploader(Invocation invocation, CtlContext context, Upload
             return $"--{option} works only with a whole upload";
         if (sources.LocalPaths is null)
             return "standard input, pipes and URLs cannot be read twice";
-        return parameters.Get("format") is "" or "unixfs" or "car" ? null : "only the peer may know this --format";
+        return parameters.Get("format") is "" or "unixfs" or PartAttributes.Format or "car" ? null : "only the peer may know this --format";
     }
 
     private long EstimateBlocks()

@@ -36,7 +36,7 @@ internal sealed class FolderUploader(Invocation invocation, CtlContext context, 
         // The random name gives the pin a root of its own, so that neither its expiry nor its end affects another pin of these files.
         sources.Parent = RandomNumberGenerator.GetHexString(32, lowercase: true);
         var progress = AddProgress.Create(invocation.Channels, sources, quiet: context.Json);
-        var uploader = new Uploader(invocation, context, sources, parameters, progress)
+        var uploader = new Uploader(invocation, context, sources, sources.Preserved.Apply(parameters), progress)
         {
             Base = Cid.Parse(plan.Base),
             TrustsBase = true,

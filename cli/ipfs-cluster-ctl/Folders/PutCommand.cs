@@ -36,6 +36,7 @@ internal static class PutCommand
             Option.Boolean("With -r, also upload names that start with a dot", "hidden", "H"),
             FolderOptions.NoClobber,
             .. UploadFilter.Options,
+            .. PreserveOptions.Options,
             .. FolderOptions.Change,
             Option.Text("Cut files into blocks by size-BYTES or rabin-MIN-AVG-MAX", "chunker", "s") with { Default = "size-262144" },
             Option.Text("Shape of a file's tree of blocks: balanced or trickle", "layout"),
@@ -62,6 +63,7 @@ internal static class PutCommand
         var input = paths.Contains("-") ? await invocation.OpenInputAsync() : Stream.Null;
         var filter = UploadFilter.FromOptions(invocation);
         var sources = UploadSources.Open(paths, invocation.Boolean("recursive"), filter, context.Endpoints, input);
+        sources.Preserved = PreserveOptions.FromOptions(invocation, "raw-leaves");
         RequireDistinct(sources.Names);
         var target = await FolderPath.ResolveAsync(invocation, invocation.Arguments[^1], cancellationToken);
         var owner = invocation.Text("owner");
@@ -122,10 +124,11 @@ internal static class PutCommand
     }
 
     /// <summary>Reads all sources; null if they may not fit into one request. A pipe or a URL has no known size.</summary>
+    /// <remarks>A step has no mode and no time, so files that keep them are uploaded too.</remarks>
     private static async Task<List<(UploadPart Part, ByteString Data)>?> TryReadAsync(
         UploadSources sources, FolderPath target, CancellationToken cancellationToken)
     {
-        if (sources.LocalPaths is null || sources.MeasureFiles() > MaxInlineBytes)
+        if (sources.LocalPaths is null || sources.Preserved.IsAny || sources.MeasureFiles() > MaxInlineBytes)
             return null;
         var entries = new List<(UploadPart, ByteString)>();
         var bytes = 0L;

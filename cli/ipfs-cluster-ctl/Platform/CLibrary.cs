@@ -22,12 +22,7 @@ internal static partial class CLibrary
             return isRead ? (file.Mode, file.Size, file.Owner) : null;
         }
 
-        // On Intel Macs the plain names belong to an older structure with inodes of 32 bits.
-        MacStatus status;
-        var result = RuntimeInformation.ProcessArchitecture == Architecture.X64
-            ? followLinks ? StatOnIntel(path, out status) : LinkStatOnIntel(path, out status)
-            : followLinks ? Stat(path, out status) : LinkStat(path, out status);
-        return result == 0 ? (status.Mode, status.Size, status.Owner) : null;
+        return ReadMacStatus(path, followLinks, out var status) == 0 ? (status.Mode, status.Size, status.Owner) : null;
     }
 
     /// <summary>Renames a file to a path that need not be UTF-8.</summary>
@@ -79,8 +74,17 @@ internal static partial class CLibrary
         [FieldOffset(28)]
         public ushort Mode;
 
+        [FieldOffset(32)]
+        public ulong Inode;
+
         [FieldOffset(40)]
         public long Size;
+
+        [FieldOffset(96)]
+        public Mirroring.FileTime Changed;
+
+        [FieldOffset(112)]
+        public Mirroring.FileTime Modified;
     }
 
     [StructLayout(LayoutKind.Explicit, Size = 144)]
@@ -89,8 +93,17 @@ internal static partial class CLibrary
         [FieldOffset(4)]
         public ushort Mode;
 
+        [FieldOffset(8)]
+        public ulong Inode;
+
         [FieldOffset(16)]
         public uint Owner;
+
+        [FieldOffset(48)]
+        public Mirroring.FileTime Modified;
+
+        [FieldOffset(64)]
+        public Mirroring.FileTime Changed;
 
         [FieldOffset(96)]
         public long Size;

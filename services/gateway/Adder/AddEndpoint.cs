@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Cluster.Contracts;
 using Cluster.Gateway.Access;
 using Cluster.Gateway.Clients;
+using Cluster.Gateway.Folders;
 using Cluster.Gateway.Http;
 using Cluster.Gateway.Rest;
 using Cluster.Model;
@@ -55,8 +56,15 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
     {
         CancellationToken cancellationToken = exchange.Aborted;
         parameters = parameters with { Length = exchange.RequestHeaders.ContentLength ?? 0 };
+        if (parameters.Push is { } given)
+        {
+            CurrentCaller.Value = FolderApi.GetCaller(given.Owner);
+            parameters = await PushPlanner.PlanAsync(peer, parameters, given, cancellationToken);
+        }
+
         IBlockProducer producer = parameters switch
         {
+            { Delta: DeltaPart.Root, Push: { Creates: false } push } => new PushProducer(peer, parameters, push, logger),
             { Delta: DeltaPart.Root } => new DeltaProducer(peer, parameters, logger),
             { Delta: DeltaPart.Piece } => new PieceProducer(peer, parameters, logger),
             { Shard: true } => new ShardProducer(peer, parameters, response, logger),
@@ -71,11 +79,17 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
                 ImportOptions options = Options(parameters) with { OnSectionBytes = exchange.ReserveMessage };
                 var importer = new Importer(options, (IBlockSink?)check ?? producer, new Outputs(producer, response));
                 producer.Roots = importer.Roots;
-                await importer.RunAsync(PartsAsync(reader, cancellationToken), cancellationToken);
+                await importer.RunAsync(PartsAsync(reader, parameters.KeepsAttributes, cancellationToken), cancellationToken);
                 check?.ThrowIfIncomplete(importer.Roots);
                 await producer.FinishAsync(cancellationToken);
                 response.HasSingleCopy = producer.Session.HasSingleCopy;
                 response.Existing = producer.Session.Existing;
+                if (parameters is { Delta: DeltaPart.Root, Push: not null })
+                {
+                    response.Change = (producer as PushProducer)?.Change
+                        ?? await FolderCreator.DescribeAsync(peer, producer.Session, importer.Roots[0], cancellationToken);
+                }
+
                 foreach (Cid root in parameters.Delta == DeltaPart.Piece ? [] : importer.Roots) GatewayLog.Added(logger, root);
                 return null;
             }
@@ -138,7 +152,8 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
         OmitsUnlinkedDirectory = !parameters.Shard && !parameters.NoPin,
     };
 
-    private static async IAsyncEnumerable<ImportPart> PartsAsync(MultipartReader reader, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<ImportPart> PartsAsync(
+        MultipartReader reader, bool keepsAttributes, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (await reader.NextAsync(cancellationToken) is { } part)
         {
@@ -150,7 +165,10 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
                 MultipartPartKind.Symlink => ImportPartKind.Symlink,
                 _ => ImportPartKind.File,
             };
-            yield return new ImportPart("/" + part.Path, kind, part.Body, part.AbsolutePath.Length > 0 ? part.AbsolutePath : null);
+            yield return new ImportPart("/" + part.Path, kind, part.Body, part.AbsolutePath.Length > 0 ? part.AbsolutePath : null)
+            {
+                Attributes = keepsAttributes ? part.ReadAttributes() : default,
+            };
         }
     }
 

@@ -18,6 +18,12 @@ public sealed record AddParameters
     /// <summary>The role of the CAR file, if it leaves out known blocks.</summary>
     public DeltaPart Delta { get; init; }
 
+    /// <summary>The change of a folder to which a piece or a delta belongs; null if it is none.</summary>
+    public PushParameters? Push { get; init; }
+
+    /// <summary>Whether the modes and times of the parts are stored.</summary>
+    public bool KeepsAttributes { get; init; }
+
     /// <summary>An earlier version that the caller keeps; undefined if there is none.</summary>
     public Ipld.Cid Base { get; init; }
 
@@ -97,7 +103,8 @@ public sealed record AddParameters
             return Fail("user-allocations parameter is invalid: expected peer IDs, separated by commas", out error);
         Ipld.ImportProfile? profile = Ipld.ImportProfile.Find(query.Get("layout"));
         if (profile is null && query.Get("layout") is not ("" or "balanced" or "trickle")) return Fail("layout parameter is invalid", out error);
-        if (query.Get("format") is not ("" or "unixfs" or "car" or "delta" or "piece")) return Fail("format parameter is invalid", out error);
+        if (query.Get("format") is not ("" or "unixfs" or PartAttributes.Format or "car" or "delta" or "piece" or "push"))
+            return Fail("format parameter is invalid", out error);
         int version = profile?.CidVersion ?? 0;
         if (query.Get("cid-version") is { Length: > 0 } text && !int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out version))
             return Fail("parameter cid-version invalid", out error);
@@ -117,6 +124,7 @@ public sealed record AddParameters
         {
             Options = options with { Mode = PinMode.Recursive, PinUpdate = default },
             Car = query.Get("format") == "car",
+            KeepsAttributes = query.Get("format") == PartAttributes.Format,
             MustBeWhole = flags["whole"] && query.Get("format") == "car",
             Trickle = query.Get("layout") == "trickle",
             Chunker = query.Get("chunker") is { Length: > 0 } chunker ? chunker : profile?.Chunker ?? "",
@@ -147,17 +155,21 @@ public sealed record AddParameters
 
         // The placement rule of a base also holds for an upload that cannot use its blocks.
         parameters = parameters with { Options = parameters.Options with { Base = earlier, BaseName = query.Get("base-name") } };
-        if (query.Get("format") is not ("delta" or "piece"))
+        if (query.Get("format") is not ("delta" or "piece" or "push"))
             return true;
 
         if (!isPinnedWhole)
-            return Fail("the formats delta and piece do not work with shard, local or no-pin", out error);
-        DeltaPart part = query.Get("format") == "delta" ? DeltaPart.Root : DeltaPart.Piece;
+            return Fail("the formats delta, piece and push do not work with shard, local or no-pin", out error);
+        DeltaPart part = query.Get("format") == "piece" ? DeltaPart.Piece : DeltaPart.Root;
         if (part == DeltaPart.Piece && query.Get("upload").Length == 0)
             return Fail("a piece needs the parameter upload, with a key that the client chooses", out error);
         if (ParseFlag(query.Get("trust-base"), absent: false) is not { } trustsBase)
             return Fail("parameter trust-base invalid", out error);
-        parameters = parameters with { Run = DeltaSources.CreateRun(query.Get("run"), trustsBase) };
+        PushParameters? push = null;
+        bool isPush = query.Get("format") == "push" || (part == DeltaPart.Piece && query.Has("folder"));
+        if (isPush && !PushParameters.TryParse(query, out push, out error))
+            return false;
+        parameters = parameters with { Push = push, Run = DeltaSources.CreateRun(query.Get("run"), trustsBase) };
 
         // The client has wrapped the files already. It decides by the status what to send next, so the response waits for the result.
         parameters = parameters with { Delta = part, UploadKey = query.Get("upload"), Car = true, Wrap = false, Stream = false };

@@ -16,6 +16,9 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
     /// <inheritdoc cref="UploadSession.Existing"/>
     public IReadOnlyList<Contracts.Api.V1.ExistingPin> Existing { get; set; } = [];
 
+    /// <summary>The result of a push, which is sent in place of the added files; null for any other upload.</summary>
+    public Contracts.Api.V1.ChangeFolderResponse? Change { get; set; }
+
     protected RequestContext Exchange => exchange;
 
     /// <summary>The clients that read the trailers of v1.1.6 get its responses unchanged, unless they ask for causes.</summary>
@@ -110,6 +113,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
 
         public override ValueTask EndAsync(ApiError? error)
         {
+            if (error is null && Change is not null) return Exchange.AnswerTextAsync(200, "application/json", ApiJson.Formatter.Format(Change));
             if (error is null) return SendAsync();
             if (!isArray) return Exchange.SendErrorAsync(error.Code, error.Message);
             // The IPFS proxy too has the REST API's error object here, as in v1.1.6.

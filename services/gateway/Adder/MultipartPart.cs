@@ -37,7 +37,14 @@ public sealed class MultipartPart(IReadOnlyDictionary<string, string> headers, S
     };
 
     /// <summary>The cleaned path in the upload without a leading slash, such as <c>d/sub/b.txt</c>; empty without a file name.</summary>
-    public string Path => ImportPath.FromFileName(FileName(headers.GetValueOrDefault("Content-Disposition") ?? ""))[1..];
+    public string Path => ImportPath.FromFileName(Parameter(headers.GetValueOrDefault("Content-Disposition") ?? "", "filename"))[1..];
+
+    /// <summary>The mode and the time in the name of the part's field.</summary>
+    /// <exception cref="MultipartException">They are malformed.</exception>
+    public EntryAttributes ReadAttributes() =>
+        PartAttributes.TryParse(Parameter(headers.GetValueOrDefault("Content-Disposition") ?? "", "name"), out EntryAttributes attributes)
+            ? attributes
+            : throw new MultipartException($"the part \"{Path}\" needs a field name such as file?mode=0644&mtime=1700000000&mtime-nsecs=5");
 
     /// <summary>Path or URL of the content for <c>nocopy</c>; empty if it is missing.</summary>
     public string AbsolutePath
@@ -57,10 +64,10 @@ public sealed class MultipartPart(IReadOnlyDictionary<string, string> headers, S
     }
 
     /// <summary>
-    /// Returns the parameter <c>filename</c> of a Content-Disposition header, plain or extended (RFC 5987). Empty if it is missing or the
+    /// Returns a parameter of a Content-Disposition header, plain or extended (RFC 5987). Empty if it is missing or the
     /// header is invalid.
     /// </summary>
-    internal static string FileName(string disposition)
+    private static string Parameter(string disposition, string wanted)
     {
         int at = disposition.IndexOf(';', StringComparison.Ordinal);
         string? plain = null, extended = null;
@@ -83,8 +90,8 @@ public sealed class MultipartPart(IReadOnlyDictionary<string, string> headers, S
                 at = stop;
             }
 
-            if (name.Equals("filename", StringComparison.OrdinalIgnoreCase)) plain ??= value;
-            else if (name.Equals("filename*", StringComparison.OrdinalIgnoreCase)) extended ??= Extended(value);
+            if (name.Equals(wanted, StringComparison.OrdinalIgnoreCase)) plain ??= value;
+            else if (name.Equals(wanted + "*", StringComparison.OrdinalIgnoreCase)) extended ??= Extended(value);
             if (at >= 0) at = disposition.IndexOf(';', at);
         }
 

@@ -23,7 +23,9 @@ internal sealed record UploadOutcome(CommitResponse Commit, Api.ChangeFolderResp
 /// </summary>
 internal sealed class UploadSession(ServiceClients peer, AddParameters parameters, ILogger logger) : IAsyncDisposable
 {
-    private readonly RecordAddRequest _added = new();
+    private readonly RecordAddRequest _added =
+        new() { Message = parameters.Push?.Message ?? "", PushSource = parameters.Push?.Source ?? "" };
+
     private BlockStreamer? _destinations;
     private BlockRoute _route = new();
     private Coverage _coverage;

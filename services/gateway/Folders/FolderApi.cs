@@ -114,7 +114,7 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
         });
 
     /// <summary>Returns the caller for the rest of a request. An administrator who names an owner acts with that user's pins.</summary>
-    private static V1.Caller? GetCaller(string owner)
+    public static V1.Caller? GetCaller(string owner)
     {
         var caller = CurrentCaller.Value;
         if (owner.Length == 0 || owner == CurrentCaller.Owner)

@@ -25,9 +25,18 @@ internal sealed class FolderCreator(ServiceClients peer, ILogger logger)
         await upload.WriteAsync(root, cancellationToken);
         upload.Roots = [root.Cid];
         await upload.FinishAsync(cancellationToken);
+        return await DescribeAsync(peer, upload.Session, root.Cid, cancellationToken);
+    }
 
-        var listed = await new FolderCalls(peer).ListAsync(new() { Folder = request.Folder, PageSize = 1 }, cancellationToken);
-        var response = new ChangeFolderResponse { Cid = $"{root.Cid}", SingleCopy = upload.Session.HasSingleCopy };
+    /// <summary>Returns the result of an upload that has created a folder.</summary>
+    public static async Task<ChangeFolderResponse> DescribeAsync(
+        ServiceClients peer, UploadSession session, Cid root, CancellationToken cancellationToken)
+    {
+        var query = new ListFolderVersionsRequest { Folder = session.Parameters.Options.Name, PageSize = 1 };
+        var listed = await new FolderCalls(peer).ListAsync(query, cancellationToken);
+        var response = new ChangeFolderResponse { Cid = $"{root}", SingleCopy = session.HasSingleCopy };
+        response.Existing = session.Existing.FirstOrDefault();
+        response.Warnings.Add(ExistingPins.Describe(response.Existing));
         response.Version = listed.Folder.Heads.FirstOrDefault(head => head.Cid == response.Cid);
         if (response.SingleCopy)
             response.Warnings.Add(SecondCopies.Warning);

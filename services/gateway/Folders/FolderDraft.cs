@@ -175,7 +175,7 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
         await MergeAsync(path, entry, step.NoReplace, cancellationToken);
     }
 
-    /// <summary>Copies an entry as <c>cp -r</c> does.</summary>
+    /// <summary>Copies an entry as <c>cp -rp</c> does.</summary>
     private async Task MergeAsync(string[] path, FolderEntry entry, bool noReplace, CancellationToken cancellationToken)
     {
         var wasDirectory = await IsDirectoryAsync(path, cancellationToken);
@@ -191,6 +191,10 @@ internal sealed class FolderDraft(FolderCalls calls, FolderBlocks blocks, Folder
 
         if (++_mergedDirectories > MaxMergedDirectories)
             throw ApiStatus.InvalidArgument("link.source", $"a change can merge at most {MaxMergedDirectories} directories");
+
+        var attributes = await blocks.Reader.GetAttributesAsync(entry.Cid, cancellationToken);
+        if (!attributes.IsEmpty)
+            await editor.SetAttributesAsync(path, attributes, cancellationToken);
 
         // The comparison skips equal files, which count as taken too.
         var current = path.Length > 0 && !noReplace ? (await editor.FindAsync(path, cancellationToken))!.Value.Cid : default;

@@ -13,11 +13,11 @@ namespace Cluster.Gateway.Folders;
 /// <summary>Takes one version from its turn to its commit, and begins again if another version has come first. Thread-safe.</summary>
 internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
 {
-    private const int MaxConflicts = 16;
+    /// <summary>The characters of the paths in one record.</summary>
+    public const int MaxPathsLength = 16 << 10;
 
-    /// <summary>The characters of the paths and of the messages in one record.</summary>
-    private const int MaxPathsLength = 16 << 10;
     private const int MaxMessagesLength = 4 << 10;
+    private const int MaxConflicts = 16;
 
     private readonly FolderCalls _calls = new(peer);
 
@@ -58,34 +58,15 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
         }
     }
 
-    [LoggerMessage(9700, LogLevel.Warning, "a change of the folder {Name} has failed, and the next one may have to wait: {Reason}")]
-    private static partial void NotEnded(ILogger logger, string name, string reason);
-
-    private static void Describe(NewVersion version, FolderBase start, FolderDraft draft)
+    /// <summary>Commits a version within its turn, and ends the turn if that fails or returns null.</summary>
+    public async Task<Api.ChangeFolderResponse?> UseTurnAsync(
+        FolderBase start, NewVersion version, Func<Task<Api.ChangeFolderResponse?>> commitAsync)
     {
-        version.Parents.Add(new[] { start.Head?.Id, start.Merged?.Id }.OfType<string>());
-        version.Paths.Add(FolderPaths.Shorten(draft.Paths, MaxPathsLength));
-        version.RequestKeys.Add(draft.RequestKeys);
-        version.UnpinnedSources.Add(draft.UnpinnedSources.Select(static source => source.ToByteString()));
-        var length = 0;
-        var messages = draft.Messages.Where(static message => message.Length > 0).Distinct();
-        version.Message = string.Join('\n', messages.TakeWhile(message => (length += message.Length) <= MaxMessagesLength));
-    }
-
-    private async Task<Api.ChangeFolderResponse?> AttemptAsync(
-        FolderBase start, bool unpin, Func<FolderBase, Task<FolderDraft?>> draftAsync, List<SentBlocks> sent,
-        CancellationToken cancellationToken)
-    {
-        var version = new NewVersion { Id = start.Id, Name = start.Name, Base = start.Cid, ByName = start.ByName, Unpin = unpin };
         Api.ChangeFolderResponse? response = null;
         try
         {
-            if (await draftAsync(start) is not { } draft)
-                return null;
-            version.Root = (await draft.Editor.FinishAsync(cancellationToken)).ToByteString();
-            Describe(version, start, draft);
-            response = await CommitAsync(start, version, draft, sent, cancellationToken);
-            response.Version ??= version.Root == version.Base ? start.Head : null;
+            response = await commitAsync();
+            response?.Version ??= version.Root == version.Base ? start.Head : null;
             return response;
         }
         catch (AddException error) when (error.Cause is ErrorCause.CopyNotHealed or ErrorCause.TooFewCopies)
@@ -101,6 +82,48 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
             if (response is null)
                 await EndAsync(new() { Id = version.Id, Name = version.Name });
         }
+    }
+
+    /// <summary>Commits a version whose new blocks a session has stored, and returns when it has its copies and its record.</summary>
+    public static async Task<Api.ChangeFolderResponse> CommitStoredAsync(
+        UploadSession session, StageVersionRequest request, long newBytes, CancellationToken cancellationToken)
+    {
+        var commit = new CommitRequest { Pin = session.CreatePin(request.Version.Root.ToCid()), Size = newBytes, Version = request };
+        commit.Sources = new() { Base = request.Version.Base, Run = request.Run, Upload = request.Upload };
+        var response = (await session.CommitAsync(commit, cancellationToken)).Change!;
+        response.SingleCopy = session.HasSingleCopy;
+        if (session.HasSingleCopy)
+            response.Warnings.Add(SecondCopies.Warning);
+        return response;
+    }
+
+    [LoggerMessage(9700, LogLevel.Warning, "a change of the folder {Name} has failed, and the next one may have to wait: {Reason}")]
+    private static partial void NotEnded(ILogger logger, string name, string reason);
+
+    private static void Describe(NewVersion version, FolderBase start, FolderDraft draft)
+    {
+        version.Parents.Add(new[] { start.Head?.Id, start.Merged?.Id }.OfType<string>());
+        version.Paths.Add(FolderPaths.Shorten(draft.Paths, MaxPathsLength));
+        version.RequestKeys.Add(draft.RequestKeys);
+        version.UnpinnedSources.Add(draft.UnpinnedSources.Select(static source => source.ToByteString()));
+        var length = 0;
+        var messages = draft.Messages.Where(static message => message.Length > 0).Distinct();
+        version.Message = string.Join('\n', messages.TakeWhile(message => (length += message.Length) <= MaxMessagesLength));
+    }
+
+    private Task<Api.ChangeFolderResponse?> AttemptAsync(
+        FolderBase start, bool unpin, Func<FolderBase, Task<FolderDraft?>> draftAsync, List<SentBlocks> sent,
+        CancellationToken cancellationToken)
+    {
+        var version = new NewVersion { Id = start.Id, Name = start.Name, Base = start.Cid, ByName = start.ByName, Unpin = unpin };
+        return UseTurnAsync(start, version, async () =>
+        {
+            if (await draftAsync(start) is not { } draft)
+                return null;
+            version.Root = (await draft.Editor.FinishAsync(cancellationToken)).ToByteString();
+            Describe(version, start, draft);
+            return await CommitAsync(start, version, draft, sent, cancellationToken);
+        });
     }
 
     /// <summary>Sends the new blocks to the holders of the base. Consensus then waits for the copies, and writes the record.</summary>
@@ -140,14 +163,7 @@ internal sealed partial class VersionWriter(ServiceClients peer, ILogger logger)
             kept = version.OutlastsConflict ? new(session, version, [.. missing.Select(static block => block.Cid)]) : null;
 
             // The blocks of earlier attempts are new to the base too, so they count against the quota.
-            var commit = new CommitRequest { Pin = session.CreatePin(root), Version = request };
-            commit.Size = blocks.Sum(static block => (long)block.Data.Length);
-            commit.Sources = new() { Base = start.Cid, Run = request.Run };
-            var response = (await session.CommitAsync(commit, cancellationToken)).Change!;
-            response.SingleCopy = session.HasSingleCopy;
-            if (session.HasSingleCopy)
-                response.Warnings.Add(SecondCopies.Warning);
-            return response;
+            return await CommitStoredAsync(session, request, blocks.Sum(static block => (long)block.Data.Length), cancellationToken);
         }
         catch (RpcException error) when (kept is not null && error.GetCause() == ErrorCause.VersionConflict)
         {

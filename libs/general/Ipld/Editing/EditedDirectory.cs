@@ -53,13 +53,12 @@ internal sealed class EditedDirectory(StoredNodes nodes, CidPrefix prefix, DagSh
         _node.Set(name, entry.Cid, entry.Size);
     }
 
-    /// <summary>Replaces those attributes that are given. Returns whether that has changed one.</summary>
-    public bool SetAttributes(EntryAttributes given)
+    /// <summary>Replaces those attributes that are given.</summary>
+    public void SetAttributes(EntryAttributes given)
     {
         var before = _node.Attributes;
         _node.Attributes = new(given.Mode ?? before.Mode, given.Mtime ?? before.Mtime);
         _isChanged |= _node.Attributes != before;
-        return _node.Attributes != before;
     }
 
     public void Remove(string name)

@@ -116,16 +116,17 @@ public sealed class FolderEditor
         parent.SetEntry(path[^1], entry);
     }
 
-    /// <summary>Replaces those attributes of a directory that are given. Returns whether that has changed one.</summary>
-    public async Task<bool> SetAttributesAsync(IReadOnlyList<string> path, EntryAttributes attributes, CancellationToken cancellationToken)
+    /// <summary>Replaces those attributes of a directory that are given.</summary>
+    public async Task SetAttributesAsync(IReadOnlyList<string> path, EntryAttributes attributes, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(path);
         var directory = path.Count == 0 ? _root
             : await FindParentAsync(path, creates: false, cancellationToken) is { } parent
                 ? (await parent.FindAsync(path[^1], cancellationToken)).Directory
                 : null;
-        return directory?.SetAttributes(attributes)
-            ?? throw new ImportException($"the folder has no directory \"{string.Join('/', path)}\"");
+        if (directory is null)
+            throw new ImportException($"the folder has no directory \"{string.Join('/', path)}\"");
+        directory.SetAttributes(attributes);
     }
 
     /// <summary>Removes a file, or a directory with all that is in it. The directory above it stays, even if it becomes empty.</summary>

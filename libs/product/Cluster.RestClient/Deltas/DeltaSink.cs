@@ -64,6 +64,9 @@ internal sealed class DeltaSink(KnownBlockSet known, Task listing, DeltaRequests
         return await requests.SendRootAsync(root, _leaves, _nodes, Advance, cancellationToken);
     }
 
+    /// <summary>Puts a block into the last request, even if the cluster has it.</summary>
+    public ValueTask AddLastAsync(IpldBlock block, CancellationToken cancellationToken) => _nodes.AddAsync(block, cancellationToken);
+
     public async ValueTask DisposeAsync()
     {
         // A piece is still being sent only if the upload has failed already, and the first error counts.

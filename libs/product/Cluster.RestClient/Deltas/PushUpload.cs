@@ -55,17 +55,28 @@ public sealed class PushUpload : IBlockSink, IAsyncDisposable
         }
         catch (FullUploadException error)
         {
-            throw new InvalidRequestException($"the push cannot go on, because {error.Message}");
+            throw Explain(error);
         }
     }
 
-    /// <summary>Sends the remaining blocks, and returns when the new version has its copies.</summary>
+    /// <summary>Sends the remaining blocks with that of the root, and returns when the new version has its copies.</summary>
     /// <exception cref="ClusterApiException">The peer has rejected the push, or cannot be reached.</exception>
-    public async Task<ChangeFolderResponse> FinishAsync(Cid root, CancellationToken cancellationToken)
+    public async Task<ChangeFolderResponse> FinishAsync(IpldBlock root, CancellationToken cancellationToken)
     {
-        await _sink.Value.FinishAsync(root, cancellationToken);
+        try
+        {
+            await _sink.Value.AddLastAsync(root, cancellationToken);
+        }
+        catch (FullUploadException error)
+        {
+            throw Explain(error);
+        }
+
+        await _sink.Value.FinishAsync(root.Cid, cancellationToken);
         return _requests.Change!;
     }
 
     public ValueTask DisposeAsync() => _sink.IsValueCreated ? _sink.Value.DisposeAsync() : ValueTask.CompletedTask;
+
+    private static InvalidRequestException Explain(FullUploadException error) => new($"the push cannot go on, because {error.Message}");
 }

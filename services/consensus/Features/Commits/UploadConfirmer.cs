@@ -43,6 +43,10 @@ internal sealed class UploadConfirmer(
 
         var staged = new V1.NewVersion(version) { IsStaged = request.IsStaged };
         response.Change = await finisher.FinishAsync(scope, staged, upload.Request.Pin.Options.ToModel(), WaitAsync, cancellationToken);
+
+        // A push that loses against another change needs its pieces again, so they stay until the record is written.
+        if (upload.Request.Sources is { Upload.Length: > 0 } sources)
+            await closer.CompleteAsync(scope, version.Root.ToCid(), sources, CancellationToken.None);
         return response;
 
         async Task WaitAsync(CancellationToken token) => response.SingleCopy = await WaitForCopiesAsync(scope, upload, token);
@@ -82,7 +86,7 @@ internal sealed class UploadConfirmer(
             throw;
         }
 
-        foreach (var root in hashed)
+        foreach (var root in upload.Request.Version is null ? hashed : [])
             await closer.CompleteAsync(scope, root, sources, cancellationToken);
         return LacksSecondCopy(upload, roots) || (upload.Promise?.Candidates is not null && !hasSecondCopies);
     }

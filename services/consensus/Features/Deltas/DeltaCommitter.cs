@@ -37,10 +37,9 @@ internal sealed class DeltaCommitter(PinStore state, PinOperations pins, UploadS
     {
         using var snapshot = state.CreateSnapshot();
         var named = request.Base.ToOptionalCid();
-        var needed = request.Pieces.Select(static piece => piece.ToCid()).ToHashSet();
-        var used = uploads.ListUsablePieces(snapshot, scope, request.Upload).FindAll(piece => needed.Remove(piece.Cid));
+        var used = uploads.GetUsedPieces(snapshot, scope, request.Upload, request.Pieces);
         var hasBase = BaseRule.IsWhole(BaseRule.Find(snapshot, scope, named));
-        if (needed.Count > 0 || (named.IsDefined && !hasBase && !request.HasResentBytes))
+        if (named.IsDefined && !hasBase && !request.HasResentBytes)
             throw DeltaErrors.SourceRemoved();
         return new()
         {

@@ -27,6 +27,16 @@ internal sealed class UploadStore(IConsensus consensus, PinOperations pins, PinP
     public List<PinningRequest> ListUsablePieces(StateSnapshot snapshot, PinScope scope, string upload) =>
         [.. GetUsable(snapshot, scope, upload).ContentPieces];
 
+    /// <summary>Returns the pieces of which a root has blocks, the oldest first.</summary>
+    /// <exception cref="ClusterException">One of them has gone.</exception>
+    public List<PinningRequest> GetUsedPieces(
+        StateSnapshot snapshot, PinScope scope, string upload, IEnumerable<Google.Protobuf.ByteString> pieces)
+    {
+        var needed = pieces.Select(static piece => piece.ToCid()).ToHashSet();
+        var used = needed.Count == 0 ? [] : ListUsablePieces(snapshot, scope, upload).FindAll(piece => needed.Remove(piece.Cid));
+        return needed.Count == 0 ? used : throw DeltaErrors.SourceRemoved();
+    }
+
     /// <summary>Returns an upload of the caller without the pieces that have ended or are about to.</summary>
     public UnfinishedUpload GetUsable(StateSnapshot snapshot, PinScope scope, string upload)
     {

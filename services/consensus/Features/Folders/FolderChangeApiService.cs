@@ -53,6 +53,8 @@ internal sealed class FolderChangeApiService(
             var version = new V1.NewVersion { Id = FolderRecordCodec.CreateId($"{random.NextInt64()}"), Root = request.Root };
             version.Base = request.Base;
             version.AddedBytes = request.AddedBytes;
+            version.Message = request.Message;
+            version.PushSource = request.PushSource;
             if ((await CallAsync(request.Name, new() { Add = version, AddEffect = request.Effect }, context)).IsNameTaken)
             {
                 var text = $"the name \"{request.Name}\" is in use. See 'folder versions', or choose another name";

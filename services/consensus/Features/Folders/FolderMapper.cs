@@ -28,6 +28,7 @@ internal static class FolderMapper
         Author = version.Author,
         CreateTime = version.Created.ToTimestamp(),
         Message = version.Message,
+        PushSource = version.PushSource,
         Pinned = isPinned,
         Kept = isPinned && version is { IsKept: true, IsDropped: false },
         Ended = version.IsDropped,

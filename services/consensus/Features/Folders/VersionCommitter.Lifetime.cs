@@ -58,9 +58,12 @@ internal sealed partial class VersionCommitter
         // An upload that was compared with nothing may have sent again what the parent has.
         long? addedBytes = request.HasAddedBytes && (parent.Cid == root || !request.Base.IsEmpty) ? request.AddedBytes : null;
         if (history is null)
-            write.Put(parent.Cid == root ? parent with { AddedBytes = addedBytes } : parent);
+            write.Put(parent.Cid == root ? Describe(parent) : parent);
         if (parent.Cid != root)
-            write.Put(Create(step, request.Id, root, FolderVersionKind.Add, [parent]) with { AddedBytes = addedBytes });
+            write.Put(Describe(Create(step, request.Id, root, FolderVersionKind.Add, [parent])));
         return new();
+
+        FolderVersion Describe(FolderVersion version) =>
+            version with { AddedBytes = addedBytes, Message = request.Message, PushSource = request.PushSource };
     }
 }

@@ -91,7 +91,12 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
             write.ReleaseSource(source);
         var unordered = new V1.FolderAnswer { Result = new() { Cid = $"{root}", Base = $"{earlier}" } };
         if (root == earlier && request.Parents.Count < 2)
+        {
+            // A push without changes still asks for its copies and its expiry.
+            if (request.Options is { } wanted && FolderNames.FindClaim(snapshot, folder.Owner, root) is { } unchanged)
+                await RenewPinAsync(step, unchanged, wanted.ToModel(), cancellationToken);
             return unordered;
+        }
 
         FolderVersion[] parents = [.. request.Parents.SelectMany(id => history?.Heads.Where(head => head.Id == id) ?? [])];
         if (parents.Length < request.Parents.Count || (request.ByName && parents.Length == 1 && history!.Heads.Count > 1))
@@ -101,7 +106,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
 
         // The end of another version or change may have taken a pin that this change had found.
         var claim = FolderNames.FindClaim(snapshot, folder.Owner, root) ?? throw FolderErrors.Conflict(folder.Name);
-        var options = VersionPins.Inherit(snapshot, folder, model);
+        var options = VersionPins.GetOptions(snapshot, folder, request, model);
         if (request.IsStaged)
             step.Extension = StagedRoots.PlanExtension(snapshot, folder.Owner, root, options);
         else
@@ -123,6 +128,7 @@ internal sealed partial class VersionCommitter(IConsensus consensus, PinOperatio
             AddedBytes = !request.HasAddedBytes ? null : request.IsStaged ? request.AddedBytes : 0,
             Requests = [.. request.RequestKeys],
             Message = request.Message,
+            PushSource = request.PushSource,
             IsKept = !request.IsStaged && EndingRule.NeedsMark(snapshot, folder, root) && !IsLeftOver(claim.Options, options),
         };
         write.Put(version);

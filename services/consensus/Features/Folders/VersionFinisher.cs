@@ -120,7 +120,7 @@ internal sealed partial class VersionFinisher(
         var folder = new FolderKey(scope.Owner ?? "", version.Name);
         using var snapshot = consensus.State.CreateSnapshot();
         return VersionPins.FindModel(snapshot, folder.Owner, version.Base.ToCid()) is { } model
-            ? VersionPins.Inherit(snapshot, folder, model)
+            ? VersionPins.GetOptions(snapshot, folder, version, model)
             : submitted;
     }
 

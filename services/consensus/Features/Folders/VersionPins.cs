@@ -60,6 +60,10 @@ internal static class VersionPins
         return kept.Replication.IsAllPeers && PlacementKeys.AreIn(kept.Metadata) ? kept with { Replication = options.Replication } : kept;
     }
 
+    /// <summary>Returns the options of a change's version: those that it has asked for, or else those that it inherits.</summary>
+    public static PinOptions GetOptions(StateSnapshot snapshot, FolderKey folder, Contracts.V1.NewVersion version, Pin earlier) =>
+        version.Options?.ToModel() ?? Inherit(snapshot, folder, earlier);
+
     /// <summary>Returns the head of a history if it has no record yet; otherwise null.</summary>
     public static FolderVersion? FindUnrecorded(StateSnapshot snapshot, FolderHistory history) =>
         snapshot.Folders.Find(history.Key)?.FindById(history.Heads[0].Id) is null ? history.Heads[0] : null;

@@ -11,7 +11,7 @@ using V1 = Cluster.Contracts.V1;
 namespace Cluster.Consensus.Folders;
 
 /// <summary>Pins the root of a change, so that its holders can complete and hash it before it becomes a version. Thread-safe.</summary>
-internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHasher hasher, StagedRoots staged)
+internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHasher hasher, StagedRoots staged, UploadStore uploads)
 {
     /// <summary>Returns whether it has made the pin. One that the caller has already gets only the factors of the folder.</summary>
     /// <exception cref="ClusterException">The base is no longer a head, or the pin is rejected.</exception>
@@ -29,7 +29,7 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
         if (version.Parents.Except(history?.Heads.Select(static head => head.Id) ?? []).Any())
             throw FolderErrors.Conflict(folder.Name);
         var model = VersionPins.FindModel(snapshot, folder.Owner, earlier) ?? throw ClusterException.NotPinned();
-        var pin = Pin.WithOptions(root, VersionPins.Inherit(snapshot, folder, model)) with { Allocations = receivers };
+        var pin = Pin.WithOptions(root, VersionPins.GetOptions(snapshot, folder, version, model)) with { Allocations = receivers };
         var existing = FolderNames.FindClaim(snapshot, folder.Owner, root);
 
         // Without the record of the first version, the name would select the new pin before it has its copies.
@@ -49,6 +49,8 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
                         Base = earlier,
                         IsBaseSound = isSound,
                         Links = [.. request.Sources.Select(static source => source.ToCid())],
+                        Pieces = uploads.GetUsedPieces(snapshot, scope, request.Upload, request.Pieces),
+                        Upload = UploadStore.GetKey(scope, request.Upload),
                         IsMerge = version.Parents.Count > 1,
                     },
                     Credit = scope.Owner is null ? null : GetCredit(snapshot, folder, request),

@@ -6,8 +6,8 @@ using Ipld;
 namespace Cluster.Gateway.Adder;
 
 /// <summary>
-/// Descends a base only into the directory blocks that a new version has replaced. After a small change, these link all blocks that the
-/// delta has left out, however large the base is. What it misses is found in the whole list of the base.
+/// Descends a base only into the directories and files that a new version has replaced. After a small change, these link all blocks
+/// that the delta has left out, however large the base is. What it misses is found in the whole list of the base.
 /// </summary>
 internal static class ChangedDirectories
 {
@@ -15,31 +15,42 @@ internal static class ChangedDirectories
     private const int MaxReads = 1024;
     private const int MaxBytes = 8 << 20;
 
+    /// <summary>A link that states more bytes than this beyond its content leads to a node of a file, and not to a leaf.</summary>
+    private const ulong MaxLeafOverhead = 32;
+
     public static async IAsyncEnumerable<Cid[]> ListLinksAsync(
-        ServiceClients peer, Cid root, Func<Cid, bool> isKept, [EnumeratorCancellation] CancellationToken cancellationToken)
+        ServiceClients peer, Cid pin, Cid top, Func<Cid, bool> isKept, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        List<Cid> replaced = root.Codec == Multicodec.DagPb ? [root] : [];
-        for (var (reads, bytes) = (0, 0); reads < replaced.Count && bytes < MaxBytes;)
+        List<Cid> replaced = top.Codec == Multicodec.DagPb ? [top] : [];
+        var bytes = 0;
+        for (var reads = 0; reads < replaced.Count && bytes < MaxBytes;)
         {
             Cid[] batch = [.. replaced.Skip(reads).Take(PinnedBlocks.BatchSize)];
-            var blocks = await peer.FetchBlocksAsync(root, batch, cancellationToken);
-            (reads, bytes) = (reads + batch.Length, bytes + blocks.Sum(static block => block?.Length ?? 0));
-            Cid[] links = [.. batch.Zip(blocks, ReadEntries).SelectMany(static entries => entries, static (_, link) => link.Cid)];
-            replaced.AddRange(links.Where(link => link.Codec == Multicodec.DagPb && !isKept(link)).Take(MaxReads - replaced.Count));
-            yield return links;
+            var blocks = await peer.FetchBlocksAsync(pin, batch, cancellationToken);
+            reads += batch.Length;
+            bytes += blocks.Sum(static block => block?.Length ?? 0);
+            FileNode[] nodes = [.. batch.Zip(blocks, TryParse).OfType<FileNode>()];
+            var below = nodes.SelectMany(ListPossibleNodes).Where(link => link.Codec == Multicodec.DagPb && !isKept(link));
+            replaced.AddRange(below.Take(MaxReads - replaced.Count));
+            yield return [.. nodes.SelectMany(static node => node.Links, static (_, link) => link.Cid)];
         }
     }
 
-    private static IReadOnlyList<DagPbLink> ReadEntries(Cid cid, ByteString? block)
+    private static IEnumerable<Cid> ListPossibleNodes(FileNode node) => node.IsDirectory
+        ? node.Links.Select(static link => link.Cid)
+        : node.Links.Zip(node.Fields.BlockSizes).Where(static child => child.First.Size > child.Second + MaxLeafOverhead)
+            .Select(static child => child.First.Cid);
+
+    private static FileNode? TryParse(Cid cid, ByteString? block)
     {
         try
         {
-            return block is not null && FileNode.Parse(cid, block.ToByteArray()) is { IsDirectory: true } node ? node.Links : [];
+            return block is null ? null : FileNode.Parse(cid, block.ToByteArray());
         }
         catch (IpldDecodeException)
         {
             // A dag-pb node need not be UnixFS.
-            return [];
+            return null;
         }
     }
 }

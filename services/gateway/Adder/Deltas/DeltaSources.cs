@@ -54,22 +54,21 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
 
     /// <summary>Lists the blocks of the pieces of a plan, and then those of its base.</summary>
     public IAsyncEnumerable<(ByteString Source, Cid[] Blocks)> ListAsync(DeltaPlan plan, CancellationToken cancellationToken) =>
-        ListAsync(plan, isKept: null, cancellationToken);
+        ListAsync(plan, replaced: default, static _ => false, cancellationToken);
 
     /// <summary>Lists the blocks of a plan for a new version that is known already.</summary>
     /// <param name="plan">The plan.</param>
-    /// <param name="isKept">
-    /// Returns whether the new version uses a block of the base. If it is given, the entries of the changed directories are listed first.
-    /// </param>
+    /// <param name="replaced">The block of the base below which the links of changed nodes are listed first; undefined for none.</param>
+    /// <param name="isKept">Returns whether the new version uses a block of the base.</param>
     /// <param name="cancellationToken">Ends the list.</param>
     public async IAsyncEnumerable<(ByteString Source, Cid[] Blocks)> ListAsync(
-        DeltaPlan plan, Func<Cid, bool>? isKept, [EnumeratorCancellation] CancellationToken cancellationToken)
+        DeltaPlan plan, Cid replaced, Func<Cid, bool> isKept, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         foreach (var source in plan.Pieces.Append(plan.Base).Where(static source => !source.IsEmpty))
         {
             var pages = ListAsync(source, isPiece: source != plan.Base, cancellationToken);
-            if (source == plan.Base && isKept is not null)
-                pages = ChangedDirectories.ListLinksAsync(peer, source.ToCid(), isKept, cancellationToken).Concat(pages);
+            if (source == plan.Base && replaced.IsDefined)
+                pages = ChangedDirectories.ListLinksAsync(peer, source.ToCid(), replaced, isKept, cancellationToken).Concat(pages);
             await foreach (var page in pages)
                 yield return (source, page);
         }

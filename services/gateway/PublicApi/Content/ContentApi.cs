@@ -111,6 +111,7 @@ internal sealed class ContentApi(ServiceClients peer, ContentLinks links, ILogge
         ListKnownBlocksRequest request, IServerStreamWriter<KnownBlocks> responseStream, ServerCallContext context)
     {
         await context.GetRequest().BeginListAsync();
+        CurrentCaller.Value = Folders.FolderApi.GetCaller(request.Owner);
         await new KnownBlockWriter(new(peer, logger)).WriteAsync(request, responseStream, context.CancellationToken);
     }
 

@@ -23,7 +23,13 @@ internal sealed class KnownBlockWriter(DeltaSources sources)
 
         // A client that names this base has its upload hashed, which matters because the new content may share the damaged block.
         if (!plan.DamagedBase.IsEmpty)
-            await output.WriteAsync(new() { Base = ApiFields.FormatCid(plan.DamagedBase) }, cancellationToken);
+            await output.WriteAsync(new() { Base = ApiFields.FormatCid(plan.DamagedBase), Damaged = true }, cancellationToken);
+        if (request.NamesBaseOnly && !plan.Base.IsEmpty)
+        {
+            await output.WriteAsync(new() { Base = ApiFields.FormatCid(plan.Base) }, cancellationToken);
+            plan.Base = ByteString.Empty;
+        }
+
         await foreach (var (source, blocks) in ListAsync(plan, cancellationToken).Where(static page => page.Blocks.Length > 0))
         {
             var message = new KnownBlocks { Base = source == plan.Base ? ApiFields.FormatCid(source) : "", Fingerprints = Encode(blocks) };
