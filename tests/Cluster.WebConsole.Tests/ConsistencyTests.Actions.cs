@@ -117,16 +117,16 @@ public sealed partial class ConsistencyTests
     public async Task Running_work_a_new_key_and_the_own_session_are_not_given_up_unnoticed()
     {
         using var files = new TemporaryFiles();
-        var key = await Peer.CreateUserAsync("jana", "admin");
-        await Peer.CreateUserAsync("janas-bot", "pin");
-        await using var tab = await fixture.OpenAsync("/users?name=jana", key);
+        var key = await Peer.CreateUserAsync("lena", "admin");
+        await Peer.CreateUserAsync("lenas-bot", "pin");
+        await using var tab = await fixture.OpenAsync("/users?name=lena", key);
         tab.ExpectedErrors.Add("net::ERR_");
 
         await tab.PressAsync("Suspend", tab.Row("admin"));
         await tab.SeeAsync("You are signed in as this user.");
         Assert.Empty(await tab.AuditLooksAsync("suspend-self"));
         await tab.ConfirmAsync("Cancel");
-        await tab.PressAsync("Rotate", tab.Row("janas-bot"));
+        await tab.PressAsync("Rotate", tab.Row("lenas-bot"));
         await tab.PressAsync("Rotate", tab.Dialog);
         await tab.SeeAsync("Copy this key now.");
         await tab.Page.Keyboard.PressAsync("Escape");
@@ -137,7 +137,7 @@ public sealed partial class ConsistencyTests
 
         await tab.ChooseFilesAsync("Choose files", files.Create("speech.txt"));
         await tab.HoldAsync("**/add?*", () => tab.PressAsync("Upload and pin"));
-        await tab.PressAsync("jana", tab.Page.GetByRole(AriaRole.Banner));
+        await tab.PressAsync("lena", tab.Page.GetByRole(AriaRole.Banner));
         await tab.PressAsync("Sign out");
         await tab.SeeAsync("Signing out breaks it off.");
         Assert.Empty(await tab.AuditLooksAsync("sign-out-busy"));

@@ -31,10 +31,10 @@ public sealed partial class TaskTests
 
         await Tab.DropAsync($"{files.Root}/deed.txt");
         await Tab.PressAsync("Upload and pin");
-        await Tab.SeeAsync("deed.txt is pinned.");
+        await Tab.SeeAsync("The content of deed.txt was pinned already as Title deed.");
         await Tab.TypeAsync("Or pin content that is already on IPFS", cid);
         await Tab.PressAsync("Pin");
-        await Tab.SeeAsync("deed.txt was pinned already.");
+        await Tab.SeeAsync("Title deed was pinned already.");
 
         var pin = await Peer.CallAsync("PinService/GetPin", new { cid });
         Assert.Equal(("Title deed", "B12"), ((string?)pin["name"], (string?)pin["metadata"]!["shelf"]));
