@@ -2,6 +2,7 @@ using Cluster.Consensus.Replication;
 using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset;
+using Cluster.Pinset.Claims;
 using Cluster.Pinset.CrdtStore;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
