@@ -5,7 +5,7 @@ namespace Cluster.Web.Tests.Routing;
 
 /// <summary>
 /// Compares the style <c>web</c> with the recorded answers of Netlify's and Cloudflare's emulators. Every difference has a name here, and
-/// docs/reference/coming-from-static-hosts.md lists those that matter to the owner of a site.
+/// docs/reference/sites.md lists those that matter to the owner of a site.
 /// </summary>
 public sealed class StaticHostTests
 {
