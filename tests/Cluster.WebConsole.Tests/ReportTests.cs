@@ -59,7 +59,15 @@ public sealed class ReportTests(BrowserFixture browser)
             await Expect(other.Row(sentence)).ToHaveCountAsync(1);
         await Expect(other.Row("peer1 went offline")).ToHaveCountAsync(0);
         _faults.AddRange(await other.AuditLooksAsync("peers-and-jobs"));
-        Assert.Empty(_faults);
+
+        var cid = await second.Ipfs.AddFileAsync(IpfsContent.CreateFile());
+        await third.Peer.PinAsync(cid, $"replication=1&user-allocations={second.Id}");
+        await third.Peer.CallAsync("JobService/StartDrain", new { peer = second.Id });
+        await second.Peer.KillDaemonAsync();
+        await other.NavigateAsync("Peers");
+        await Expect(other.Row("Drain of peer2")).ToContainTextAsync("Waiting until the majority of the peers is back");
+        _faults.AddRange(await other.AuditLooksAsync("job-waits"));
+        Assert.True(_faults.Count == 0, string.Join('\n', _faults));
     }
 
     [BrowserFact]
@@ -83,11 +91,11 @@ public sealed class ReportTests(BrowserFixture browser)
         await peer.WaitAsync("EventService/ListEvents", new { types = (string[])["pin.failed"] }, HasEvents);
         await tab.NavigateAsync("Activity");
         await Expect(tab.Row("sensor log failed on peer1")).ToHaveCountAsync(1);
-        await Expect(tab.Row("Handed what ida stored over to joe")).ToHaveCountAsync(1);
+        await Expect(tab.Row("Handed over the content of ida to joe")).ToHaveCountAsync(1);
         _faults.AddRange(await tab.AuditLooksAsync("activity-handover"));
         await tab.TypeAsync("Search by name or CID", cid);
         await Expect(tab.Page.Locator("tbody p")).ToHaveTextAsync(["Edited Müller", "Pinned Müller"]);
-        Assert.Empty(_faults);
+        Assert.True(_faults.Count == 0, string.Join('\n', _faults));
     }
 
     private static bool HasEvents(System.Text.Json.Nodes.JsonNode page) => page["events"]!.AsArray().Count > 0;
@@ -106,6 +114,29 @@ public sealed class ReportTests(BrowserFixture browser)
         await tab.SeeAsync("with its blanks, and keeps");
         await tab.ConfirmAsync("Save");
         await tab.SeeAsync("Edited 1 pin.");
+    }
+
+    private static async Task HandOverAfterLateClashAsync(ConsoleTab tab, PeerProcess peer, string[] keys)
+    {
+        var root = peer.Http.DefaultRequestHeaders.Authorization;
+        await CreateFolderAsync(0);
+        await tab.PressAsync("Hand over", tab.Row("max").First);
+        await tab.ChooseAsync("New owner", "nia");
+        await tab.SeeAsync("This hands over 1 pin, 1 folder");
+
+        await CreateFolderAsync(1);
+        tab.ExpectedErrors.Add("status of 400");
+        await tab.PressAsync("Hand over", tab.Dialog);
+        await tab.TypeAsync("New name for docs", "archive");
+        await tab.ConfirmAsync("Hand over");
+
+        async Task CreateFolderAsync(int user)
+        {
+            peer.Http.DefaultRequestHeaders.Authorization = new("Bearer", keys[user]);
+            await peer.CallAsync("PinService/CreatePin", new { cid = InlineCids.Create(2, user), options = new { name = "docs" } });
+            await peer.CallAsync("FolderService/UpdateFolder", new { folder = "docs", keepVersions = 5 });
+            peer.Http.DefaultRequestHeaders.Authorization = root;
+        }
     }
 
     private async Task<ConsoleTab> OpenAsync(LocalCluster cluster, ClusterMember member, string path)
@@ -200,6 +231,7 @@ public sealed class ReportTests(BrowserFixture browser)
         await peer.CallAsync("UserService/CreateKey", new { user = "joe", label = "old laptop", ttl = "1s" });
         await peer.CallAsync("SiteService/CreateSite", new { name = "blog", owner = "ida" });
         await peer.CallAsync("UserService/UpdateUser", new { name = "ida", role = "USER_ROLE_READ" });
+        string[] keys = [await peer.CreateUserAsync("max", "pin"), await peer.CreateUserAsync("nia", "pin")];
         await tab.NavigateAsync("Users");
 
         await tab.PressAsync("Edit", tab.Row("joe").First);
@@ -212,6 +244,7 @@ public sealed class ReportTests(BrowserFixture browser)
         await tab.ChooseAsync("New owner", "joe");
         await tab.SeeAsync("0 pins, 0 folders and 1 site.");
         await tab.ConfirmAsync("Hand over");
+        await HandOverAfterLateClashAsync(tab, peer, keys);
 
         await Expect(tab.Row("old laptop").GetByRole(AriaRole.Button)).ToHaveTextAsync(["New key", "Revoke"]);
         _faults.AddRange(await tab.AuditLooksAsync("expired-key"));

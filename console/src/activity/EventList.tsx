@@ -41,7 +41,10 @@ function EventTable({ events, filter }: { events: Event[]; filter: RequestOf<'Ev
               </a>
             ),
         },
-        events.some(({ authorKeyId }) => authorKeyId) && { title: text.keys.key, cell: ({ authorKeyId }) => <code>{authorKeyId}</code> },
+        events.some(({ authorKeyId }) => authorKeyId) && {
+          title: text.keys.key,
+          cell: ({ authorKeyId }) => <code class="key-id">{authorKeyId}</code>,
+        },
         { title: text.columns.time, cell: (event) => <Time isInList value={event.eventTime} /> },
         mayManage.value &&
           cids.length > 0 && { title: text.columns.actions, kind: 'actions', cell: (event) => event.type === 'pin.removed' && undo(event) },

@@ -3,7 +3,7 @@ import { Activity, Globe, LayoutDashboard, Pin, Server, TriangleAlert, Users } f
 import { useLocation } from 'preact-iso';
 import { links } from '../links';
 import logo from '../logo.svg';
-import { mayManage, overview, peers, role, seesCluster, settings } from '../state/cluster';
+import { connectionError, mayManage, overview, peers, role, seesCluster, settings } from '../state/cluster';
 import { text } from '../text';
 import { Icon } from '../ui/Icon';
 
@@ -42,7 +42,7 @@ export function Navigation() {
         </a>
       ))}
       <small>
-        <p>{text.connection.through(local?.name || location.host)}</p>
+        {!connectionError.value && <p>{text.connection.through(local?.name || location.host)}</p>}
         <p title={release}>{release?.split(' (')[0]}</p>
       </small>
     </nav>

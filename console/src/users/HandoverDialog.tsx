@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { hasCause } from '../api/ApiError';
 import { call } from '../api/client';
 import type { HandOverResponse } from '../api/schema';
 import { bytes, number } from '../format';
@@ -42,7 +43,11 @@ export function HandoverDialog({ giver }: { giver: string }) {
   const renames = (preview.data?.conflicts ?? []).map((name) => [name, typed.get(name) ?? `${name}-${giver}`] as const);
 
   async function handOver() {
-    const done = await call('HandoverService/HandOver', { giver, receiver, renames: Object.fromEntries(renames) });
+    const done = await call('HandoverService/HandOver', { giver, receiver, renames: Object.fromEntries(renames) }).catch((error) => {
+      // A name that was taken after the preview has no field yet.
+      if (hasCause(error, 'NAMES_TAKEN')) preview.reload();
+      throw error;
+    });
     notify(text.handover.done(done.pinCount, done.folderCount, done.sites.length));
   }
 

@@ -1,3 +1,4 @@
+using Cluster.Consensus.Events;
 using Cluster.Consensus;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Users;
@@ -153,6 +154,8 @@ internal sealed partial class ScriptedScenario
             var request = new Api.ListEventsRequest { Types_ = { EventTypes.RequestAdded }, Cid = late.CidText };
             var events = await new Api.EventService.EventServiceClient(machine.Process!.Channel).ListEventsAsync(request);
             Assert.Equal(key, Assert.Single(events.Events).AuthorKeyId);
+            var audited = EventLister.List(machine.Replica!.State, new(), new(EventTypes.Select([AuditTypes.HandedOver])), default).Events;
+            Assert.Equal([$"{Alice.User} {Bob.User}"], audited.Select(static each => $"{each.Giver} {each.User}"));
         }
 
         await Assert.ThrowsAsync<ClusterException>(() => users.CreateUserAsync(Operator, new() { Name = Alice.User }, default));
