@@ -114,6 +114,8 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
             overview["jobs"] = JsonNode.Parse($$"""
                 [{"type": "JOB_TYPE_DRAIN", "peer": "{{peer}}", "startTime": "2026-01-01T00:00:00Z", "progress": {"remainingPins": "30",
                   "copiedPins": "0", "totalPins": "90", "remainingBytes": "5000000000", "blockedPins": "0", "timeLeft": "720s"} },
+                 {"type": "JOB_TYPE_REPAIR", "peer": "", "progress": {"remainingPins": "3", "copiedPins": "0", "totalPins": "9",
+                  "remainingBytes": "600000", "blockedPins": "2", "stallTime": "2026-01-01T00:00:00Z"} },
                  {"type": "JOB_TYPE_SCRUB", "peer": "", "progress": {"remainingPins": "1", "totalPins": "1", "remainingBytes": "1000000000",
                   "totalBytes": "4000000000", "blockedPins": "0", "settled": false, "timeLeft": "300s"} }]
                 """);
@@ -121,6 +123,7 @@ public sealed class AppearanceTests(ClusterFixture fixture) : IClassFixture<Clus
         });
         await Tab.ShowAsync("");
         await Tab.SeeAsync("about 12 min left");
+        await Expect(Tab.Row("2 pins cannot be repaired")).ToContainTextAsync("No progress for");
         await Expect(Tab.Row("about 5 min left").Locator(".bar > span")).ToHaveAttributeAsync("style", "inline-size: 75%;");
         await Tab.SeeAsync("Out of date: counted");
         await VisitAsync("moving", "");

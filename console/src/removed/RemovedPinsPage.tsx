@@ -141,7 +141,10 @@ export function RemovedPinsPage() {
             rows.length > 0 || nextPageToken ? (
               <RemovedTable rows={shown} chosen={chosen} onChoose={choose} />
             ) : (
-              <Empty icon={ArchiveRestore}>{filter || owner ? text.restore.noMatch : text.restore.none}</Empty>
+              <Empty icon={ArchiveRestore}>
+                {filter || owner ? text.restore.noMatch : text.restore.none}
+                {owner && ` ${text.restore.exactOwner}`}
+              </Empty>
             )
           }
         </Loaded>

@@ -1,5 +1,5 @@
-using Cluster.Consensus.Events;
 using Cluster.Consensus;
+using Cluster.Consensus.Events;
 using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Users;
 using Cluster.Contracts;
