@@ -12,6 +12,7 @@ using Cluster.Connector.Stalls;
 using Cluster.Connector.Uploads;
 using Cluster.Connector.Versions;
 using Cluster.Connector.Volunteering;
+using Cluster.Connector.Writing;
 using Cluster.Hosting;
 using Cluster.Hosting.Lifetime;
 using Cluster.Hosting.Stores;
@@ -42,6 +43,7 @@ internal static class ConnectorRegistration
         {
             service.Services.AddSingleton(folder);
             service.AddCollector(folder, logger);
+            service.AddWriting(folder, logger);
             service.AddPinResumer(folder, options.PinTimeout, logger);
             options = options with { Signature = $"{Guid.NewGuid():N}" };
         }
@@ -120,6 +122,7 @@ internal static class ConnectorRegistration
         return new(admission, pins, parts.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping)
         {
             Healer = parts.GetRequiredService<UploadHealer>().HealAsync,
+            Blocks = parts.GetRequiredService<IBlockStore>(),
             Damage = parts.GetRequiredService<KnownDamage>(),
             Observer = parts.GetRequiredService<ConnectorObserver>(),
         };

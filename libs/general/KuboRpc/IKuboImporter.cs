@@ -20,7 +20,8 @@ public interface IKuboImporter
 
     /// <inheritdoc cref="KuboClient.StoreBlocksAsync"/>
     IAsyncEnumerable<long> StoreBlocksAsync(
-        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer pacer, CancellationToken cancellationToken);
+        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer pacer, IImportBypass? bypass,
+        CancellationToken cancellationToken);
 
     /// <inheritdoc cref="KuboClient.ImportAtOnceAsync"/>
     Task<IReadOnlyList<KuboException?>> ImportAtOnceAsync(IReadOnlyList<KuboImport> imports, CancellationToken cancellationToken);

@@ -75,7 +75,7 @@ public sealed partial class KuboClient
     /// </summary>
     /// <exception cref="EmptyBlockStreamException">There were no blocks.</exception>
     public async IAsyncEnumerable<long> StoreBlocksAsync(
-        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer? pacer = null,
+        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer? pacer = null, IImportBypass? bypass = null,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         _lacksImport = !_imports && !await CanImportAsync(cancellationToken);
@@ -88,7 +88,7 @@ public sealed partial class KuboClient
         KuboImportResult stored;
         try
         {
-            stored = await ImportAsync(blocks, selectPins, pacer, cancellationToken);
+            stored = await ImportAsync(blocks, selectPins, pacer, bypass, cancellationToken);
         }
         catch (KuboException)
         {
@@ -106,10 +106,11 @@ public sealed partial class KuboClient
     /// <param name="blocks">The blocks.</param>
     /// <param name="selectPins">Called at the end of each request. Kubo removes no block before it has made these pins; the caller removes them.</param>
     /// <param name="pacer">Can make the import pause between two requests.</param>
+    /// <param name="bypass">Stores the blocks that it takes, while a request is open.</param>
     /// <param name="cancellationToken">Cancels the import.</param>
     /// <exception cref="KuboException">There were no blocks; or the IPFS daemon failed, has not stored all blocks, or could not pin.</exception>
     public async Task<KuboImportResult> ImportAsync(
-        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer? pacer = null,
+        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer? pacer = null, IImportBypass? bypass = null,
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(blocks);
@@ -127,7 +128,7 @@ public sealed partial class KuboClient
             {
                 // The next block may be long in coming; no request is open meanwhile.
                 await pacing.WaitBetweenRequestsAsync(cancellationToken);
-                (total, good) = await ImportPartAsync(source, pacing, selectPins, total, cancellationToken);
+                (total, good) = await ImportPartAsync(source, pacing, selectPins, bypass, total, cancellationToken);
             }
             return total;
         }
@@ -168,13 +169,15 @@ public sealed partial class KuboClient
 
     /// <summary>Sends one request, and adds its blocks to those of the earlier ones.</summary>
     private async Task<(KuboImportResult Total, bool IsLast)> ImportPartAsync(
-        PeekableBlockSource source, ImportPacing pacing, PinSelector selectPins, KuboImportResult total,
+        PeekableBlockSource source, ImportPacing pacing, PinSelector selectPins, IImportBypass? bypass, KuboImportResult total,
         CancellationToken cancellationToken)
     {
         long sections = 0;
         var isLast = false;
         var started = _time.GetTimestamp();
-        var refusal = new EarlyRefusal();
+        
+        // Kubo first reads the body when it holds off its garbage collection, so only its "100 Continue" lets the bypass begin.
+        var refusal = new EarlyRefusal { AwaitsContinue = bypass is not null };
         var builder = new AnchorBuilder();
         using var limit = _transport.Limit(_options.RequestTimeout, cancellationToken);
         await PostImportAsync(ProduceAsync, pins: true, expectedBlocks: () => sections, limit, refusal);
@@ -183,6 +186,8 @@ public sealed partial class KuboClient
         async Task ProduceAsync(CarUploadWriter writer)
         {
             await writer.BeginFileAsync([]);
+            if (bypass is not null)
+                await bypass.BeginRequestAsync(limit.Token);
             while (!refusal.HasArrived && _time.GetElapsedTime(started) < MaxImportDuration)
             {
                 if (!source.IsReady)
@@ -191,12 +196,17 @@ public sealed partial class KuboClient
                     await writer.FlushAsync();
                     limit.Pause();
                 }
-                if (!await pacing.WaitForBlockAsync(MaxImportIdle, limit.Token))
+                if (!await pacing.WaitForBlockAsync(MaxImportIdle, limit.Token) || refusal.HasArrived)
                     break;
                 limit.Restart();
                 await StoreAsync(writer, source.Current);
                 pacing.OnSent(source.Current.Data.Length);
                 source.Take();
+            }
+            if (bypass is not null && !refusal.HasArrived)
+            {
+                limit.Pause();
+                await bypass.FlushAsync(limit.Token);
             }
             limit.Restart();
             if (!refusal.HasArrived)
@@ -205,7 +215,11 @@ public sealed partial class KuboClient
 
         async ValueTask StoreAsync(CarUploadWriter writer, KuboBlock block)
         {
-            if (block.Cid.Memory.Length + block.Data.Length > MaxImportedSectionSize)
+            if (bypass is not null && await TryBypassAsync(bypass, block, limit))
+            {
+                _observer.BlockWritten(block.Data.Length);
+            }
+            else if (block.Cid.Memory.Length + block.Data.Length > MaxImportedSectionSize)
             {
                 // The open import keeps the garbage collection away from this block too.
                 await writer.FlushAsync();
@@ -239,6 +253,18 @@ public sealed partial class KuboClient
             sections++;
             return writer.WriteBlockAsync(block);
         }
+    }
+
+    /// <summary>A disk that takes long to sync is slow and not dead, so the timeout of the request rests meanwhile.</summary>
+    private static async ValueTask<bool> TryBypassAsync(IImportBypass bypass, KuboBlock block, RequestTimeout limit)
+    {
+        var storing = bypass.TryStoreAsync(block, limit.Token);
+        if (storing.IsCompleted)
+            return await storing;
+        limit.Pause();
+        var isStored = await storing;
+        limit.Restart();
+        return isStored;
     }
 
     private async Task PostImportAsync(Func<CarUploadWriter, Task> produce, bool pins, Func<long> expectedBlocks, RequestTimeout limit, EarlyRefusal? refusal = null)

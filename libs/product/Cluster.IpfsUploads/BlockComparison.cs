@@ -32,6 +32,12 @@ public sealed class BlockComparison(IKuboImporter client, TimeProvider timeProvi
     /// <summary>The look-ups that this upload shares with others; null if it makes its own.</summary>
     public SharedBlockLookups? Lookups { get; init; }
 
+    /// <summary>Whether the spares are stored. A small upload only looks for corrupt blocks, and is streamed if it finds one.</summary>
+    public bool StoresSpares { get; init; } = true;
+
+    /// <summary>Compares and replaces the blocks that it takes, so those need neither a request nor a spare.</summary>
+    public IImportBypass? Bypass { get; set; }
+
     /// <summary>Whether the upload needs a second import after its healing.</summary>
     public bool HasSpares => _spares.Count > 0;
 
@@ -49,9 +55,10 @@ public sealed class BlockComparison(IKuboImporter client, TimeProvider timeProvi
     public async IAsyncEnumerable<KuboBlock> ObserveAsync(
         IAsyncEnumerable<KuboBlock> blocks, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await foreach (var batch in BlockBatches.ReadAsync(blocks, timeProvider, cancellationToken))
+        await foreach (var batch in BlockBatches.ReadAsync(blocks, BlockBatches.DefaultBytes, IsBypassed, timeProvider, cancellationToken))
         {
-            await AddAsync(batch, cancellationToken);
+            if (!IsBypassed(batch[0]))
+                await AddAsync([.. batch.Where(block => !IsBypassed(block))], cancellationToken);
             foreach (var block in batch)
                 yield return _spares.TryGetValue(block.Cid, out var spare) ? block with { Cid = spare } : block;
         }
@@ -99,17 +106,18 @@ public sealed class BlockComparison(IKuboImporter client, TimeProvider timeProvi
     /// <param name="knownRoots">The roots that the IPFS daemon had pinned before the upload.</param>
     public HealUploadRequest? CreateRequest(UploadEnd end, IEnumerable<Cid> knownRoots)
     {
-        if (_spares.Count == 0 && (_isUnsupported || !_hasMissingBlocks))
+        Cid[] corrupt = [.. _spares.Keys, .. Bypass?.Replaced ?? []];
+        if (corrupt.Length == 0 && (_isUnsupported || !_hasMissingBlocks) && Bypass is not { HasStoredMissing: true })
             return null;
 
         // A pinned copy that lacked blocks was damaged, and its tracker must learn whether it is whole now.
         var request = new HealUploadRequest
         {
             UploadId = end.UploadId,
-            Roots = { _spares.Count > 0 ? end.Roots : knownRoots.Select(static root => root.ToByteString()) },
+            Roots = { corrupt.Length > 0 ? end.Roots : knownRoots.Select(static root => root.ToByteString()) },
 
             // A root such as a list of shards links content that this peer is not meant to store, and healing would fetch all of it.
-            RootsOnly = HasSpares && end.Pinning != UploadPinning.Roots && AreAllSparesRoots(end),
+            RootsOnly = corrupt.Length > 0 && end.Pinning != UploadPinning.Roots && AreAllRoots(corrupt, end),
         };
         foreach (var (block, spare) in _spares)
             request.Spares.Add(new HealUploadRequest.Types.Spare { Block = block.ToByteString(), StoredAs = spare.ToByteString() });
@@ -122,12 +130,14 @@ public sealed class BlockComparison(IKuboImporter client, TimeProvider timeProvi
             or ({ IsDaemonAway: false, Cause: not KuboErrorCause.OutOfResources } and not KuboTimeoutException);
 
     /// <remarks>The pin of a page of a long list names its block under another codec.</remarks>
-    private bool AreAllSparesRoots(UploadEnd end)
+    private static bool AreAllRoots(Cid[] blocks, UploadEnd end)
     {
-        return end.Roots.Select(static root => AsRaw(root.ToCid())).ToHashSet().IsSupersetOf(_spares.Keys.Select(AsRaw));
+        return end.Roots.Select(static root => AsRaw(root.ToCid())).ToHashSet().IsSupersetOf(blocks.Select(AsRaw));
 
         static Cid AsRaw(Cid block) => Cid.CreateV1(Multicodec.Raw, block.Multihash);
     }
+
+    private bool IsBypassed(KuboBlock block) => Bypass?.Takes(block) == true;
 
     private async Task<HashSet<Cid>> FindMissingAsync(IReadOnlyList<KuboBlock> batch, CancellationToken cancellationToken)
     {
@@ -156,7 +166,8 @@ public sealed class BlockComparison(IKuboImporter client, TimeProvider timeProvi
         if (_spares.Count < MaxSpares && !_spares.ContainsKey(block.Cid) && BlockHash.Matches(block.Cid, block.Data.Span) == true)
         {
             var spare = block with { Cid = GetAlias(block, Multicodec.Raw) };
-            await client.PutBlockAsync(spare, cancellationToken);
+            if (StoresSpares)
+                await client.PutBlockAsync(spare, cancellationToken);
             _spares[block.Cid] = spare.Cid;
         }
     }

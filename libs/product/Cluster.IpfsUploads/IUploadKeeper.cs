@@ -1,5 +1,6 @@
 using Cluster.Contracts.V1;
 using Grpc.Core;
+using KuboRpc;
 
 namespace Cluster.IpfsUploads;
 
@@ -11,6 +12,9 @@ public interface IUploadKeeper
     /// <param name="cancellationToken">Cancelled with the upload.</param>
     /// <exception cref="RpcException">The peer is full.</exception>
     Task<IAdmittedUpload> AdmitAsync(bool isSmall, CancellationToken cancellationToken);
+
+    /// <summary>Returns the writer of files for an admitted stream, or null if all its blocks travel in the import.</summary>
+    ValueTask<IImportBypass?> OpenWriterAsync(CancellationToken cancellationToken) => new((IImportBypass?)null);
 
     /// <summary>Heals the copies that an upload has met. Dispose the upload first, because no block is deleted while one is open.</summary>
     /// <exception cref="RpcException">A copy stays damaged, and the upload has lost its pins.</exception>

@@ -13,7 +13,7 @@ namespace Cluster.IpfsUploads;
 /// <summary>
 /// The local IPFS daemon without the connector between, for blocks. It is used only if it is the one that the connector uses: in a container, the
 /// same address may lead to another IPFS daemon, or to none. Small uploads do go through the connector, in one message each, because it
-/// can join them into one request. Thread-safe.
+/// can join them into one request, and so do all streams if it writes the files of blocks. Thread-safe.
 /// </summary>
 public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient connector, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
@@ -33,6 +33,9 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
 
     /// <summary>The signs of life of the connector. By default it never counts as silent.</summary>
     public ILiveness ConnectorLiveness { get; init; } = new ProbedLiveness(static _ => Task.FromResult(true), time);
+
+    /// <summary>Tells whether the connector writes the files of blocks; null if the peer does not run its IPFS daemon.</summary>
+    public StoredBlockService.StoredBlockServiceClient? Store { get; init; }
 
     private UploadImporter Importer =>
         field ??= new(client, new UploadKeeperClient(connector, ConnectorLiveness, time, logger), time, CancellationToken.None);
@@ -57,6 +60,7 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
             return new LocalIpfsDaemon(new KuboClient(options, timeProvider: time), new Connector.ConnectorClient(channel), time, logger)
             {
                 ConnectorLiveness = ServiceLiveness.Create(channel, time),
+                Store = context.Options.Variable(ServiceOptions.BlockFolderVariable) is { Length: > 0 } ? new(channel) : null,
             };
         }
         catch (FormatException)
@@ -114,8 +118,35 @@ public sealed class LocalIpfsDaemon(KuboClient client, Connector.ConnectorClient
         return await upload.TryReadWholeAsync(getEnd).ConfigureAwait(false) is { } whole
             && await TryStoreAsync(whole, cancellationToken).ConfigureAwait(false)
             ? whole.Blocks.Count
-            : await Importer.ImportAsync(upload.ReadAllAsync(CancellationToken.None), getEnd, reportWritten: null, cancellationToken)
+            : await StreamAsync(upload.ReadAllAsync(CancellationToken.None), getEnd, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<long> StreamAsync(IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, CancellationToken cancellationToken)
+    {
+        if (!await WritesFilesAsync(cancellationToken).ConfigureAwait(false))
+            return await Importer.ImportAsync(blocks, getEnd, reportWritten: null, cancellationToken).ConfigureAwait(false);
+        var upload = new ForwardedUpload(connector, time);
+        return await ConnectorLiveness.WatchAsync("connector", token => upload.SendAsync(blocks, getEnd, token), time, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    private async Task<bool> WritesFilesAsync(CancellationToken cancellationToken)
+    {
+        if (Store is not { } store)
+            return false;
+        try
+        {
+            var access = await ConnectorLiveness
+                .CallAsync(options => store.DescribeBlockAccessAsync(new(), options), time, cancellationToken)
                 .ConfigureAwait(false);
+            return access.WritingObstacle.Length == 0;
+        }
+        catch (RpcException error) when (error.StatusCode == StatusCode.Unavailable)
+        {
+            // The connector is restarting, and an import needs it only at its end.
+            UploadLog.NotReported(logger, error.Status.Detail);
+            return false;
+        }
     }
 
     /// <summary>Sends a small upload to the connector. Returns false if it must be streamed after all.</summary>

@@ -43,7 +43,7 @@ public sealed class UploadImporter(IKuboImporter kubo, IUploadKeeper keeper, Tim
     {
         var small = SmallUpload.Parse(request);
         using var place = _imports.Reserve();
-        var comparison = new BlockComparison(kubo, timeProvider) { Lookups = _lookups };
+        var comparison = new BlockComparison(kubo, timeProvider) { Lookups = _lookups, StoresSpares = false };
         await RunAsync(
             upload => SendSmallAsync(upload, small, comparison, cancellationToken), isSmall: true, comparison, cancellationToken);
     }
@@ -91,10 +91,13 @@ public sealed class UploadImporter(IKuboImporter kubo, IUploadKeeper keeper, Tim
         IAdmittedUpload upload, IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, BlockComparison? comparison,
         Func<long, Task>? reportWritten, CancellationToken cancellationToken)
     {
+        // The second import after a healing has only blocks that no writer takes.
+        await using var writer = comparison is null ? null : await keeper.OpenWriterAsync(cancellationToken);
+        comparison?.Bypass = writer;
         var declarations = new UploadDeclarations(getEnd);
         var observed = declarations.ObserveAsync(blocks, cancellationToken);
         var compared = comparison?.ObserveAsync(observed, cancellationToken) ?? observed;
-        await foreach (var written in kubo.StoreBlocksAsync(compared, DeclareAsync, upload, cancellationToken))
+        await foreach (var written in kubo.StoreBlocksAsync(compared, DeclareAsync, upload, writer, cancellationToken))
         {
             if (reportWritten is not null)
                 await reportWritten(written);

@@ -1,3 +1,4 @@
+using Cluster.Connector.Writing;
 using Cluster.Hosting;
 using Cluster.Hosting.Stores;
 using Cluster.Model.Configuration;
@@ -28,6 +29,7 @@ internal static class BlockStoreRegistration
         return new FileBlockStore(folder, UseApi(reason: ""), timeProvider, logger)
         {
             Denylists = new(denylistFolders.Split('\n', StringSplitOptions.RemoveEmptyEntries), timeProvider),
+            Writing = (parts.GetRequiredService<BlockFiles>(), parts.GetRequiredService<IWritingPermit>()),
         };
 
         ApiBlockStore UseApi(string reason) => new(kubo, reason) { Logger = logger };

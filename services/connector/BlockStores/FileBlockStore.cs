@@ -11,6 +11,6 @@ internal sealed partial class FileBlockStore(BlockFolder folder, ApiBlockStore a
     private readonly TimeProvider _timeProvider = timeProvider;
     private readonly ILogger _logger = logger;
 
-    public ValueTask<DescribeBlockAccessResponse> DescribeAsync(CancellationToken cancellationToken) =>
-        new(new DescribeBlockAccessResponse { ReadingObstacle = Denylists.FindObstacle() ?? "" });
+    public async ValueTask<DescribeBlockAccessResponse> DescribeAsync(CancellationToken cancellationToken) =>
+        new() { ReadingObstacle = Denylists.FindObstacle() ?? "", WritingObstacle = await DescribeWritingAsync(cancellationToken) };
 }

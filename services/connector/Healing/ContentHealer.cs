@@ -19,6 +19,9 @@ public sealed class ContentHealer(IBlockRepository repository, PinSuspender pins
     /// <summary>Raised for each block that is whole again.</summary>
     public event Action? BlockHealed;
 
+    /// <summary>Counts a block whose file an upload has replaced by itself.</summary>
+    public void CountHealed() => BlockHealed?.Invoke();
+
     /// <summary>Is told when a block can only be replaced by deleting it.</summary>
     public LongWayNotice? LongWay { get; init; }
 

@@ -29,11 +29,12 @@ public sealed partial class ConnectorService
 
         async IAsyncEnumerable<KuboBlock> ReadBlocksAsync([EnumeratorCancellation] CancellationToken cancellationToken)
         {
-            await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
+            while (await ReadAsync(requestStream, cancellationToken) is { } request)
             {
                 foreach (var block in request.Blocks)
                     yield return new KuboBlock(block.Cid.ToCid(), block.Data.Memory);
                 end = request.End ?? end;
+                ConnectorBinding.Release(request);
             }
         }
     });
@@ -74,6 +75,20 @@ public sealed partial class ConnectorService
         await keeper.HealAsync(request, cancelled);
         return EmptyResponse;
     });
+
+    /// <summary>Returns null at the end. A broken stream cancels the upload, or it would pass for an error of the IPFS daemon.</summary>
+    private static async ValueTask<PutBlocksRequest?> ReadAsync(
+        IAsyncStreamReader<PutBlocksRequest> requests, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await requests.MoveNext(cancellationToken) ? requests.Current : null;
+        }
+        catch (IOException error)
+        {
+            throw new OperationCanceledException("the sender has ended the upload", error);
+        }
+    }
 
     private static async Task<KeepUploadResponse> RunStepAsync(
         IAdmittedUpload upload, KeepUploadRequest request, CancellationToken cancellationToken)

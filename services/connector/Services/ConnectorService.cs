@@ -16,6 +16,7 @@ namespace Cluster.Connector.Services;
 
 /// <summary>The contract <c>Connector</c>.</summary>
 /// <param name="stopping">Cancelled when the process stops: streams end then with UNAVAILABLE instead of holding the stop up.</param>
+[BindServiceMethod(typeof(ConnectorBinding), nameof(ConnectorBinding.BindService))]
 public sealed partial class ConnectorService(
     KuboClient client, IpfsHealthWatcher health, ConnectorObserver observer, UploadTracker uploads, PinKeeper pins, UploadKeeper keeper,
     ILogger logger, CancellationToken stopping)

@@ -29,8 +29,8 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
     /// <summary>Set on a volunteer, whose budget is what the disk loses.</summary>
     public Volunteering.RepositoryFootprint? Footprint { get; init; }
 
-    /// <summary>Set beside the peer's own Kubo, which does not know of the files that the peer has deleted.</summary>
-    public BlockTrash? Trash { get; init; }
+    /// <summary>Set beside the peer's own Kubo, which does not know of the files that the peer has written or deleted.</summary>
+    public BlockUsage? Usage { get; init; }
 
     public static string[] GetUsualFolders(ServiceContext context) =>
     [
@@ -41,8 +41,8 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
     public async Task<RepoStat> RepoStatAsync(CancellationToken cancellationToken = default)
     {
         var stat = await kubo.RepoStatAsync(cancellationToken);
-        if (Trash is not null)
-            stat = stat with { RepoSize = RoomCorrector.SubtractDeleted(stat.RepoSize, ReadDeletedBytes(Trash)) };
+        if (Usage is not null)
+            stat = stat with { RepoSize = RoomCorrector.Correct(stat.RepoSize, Usage.IncomingBytes + ReadCorrection(Usage)) };
         if (Footprint is not null)
             stat = stat with { RepoSize = Footprint.GetDiskSize(stat.RepoSize) };
         if (_layout is not { } layout || timeProvider.GetElapsedTime(layout.ReadAt) >= LayoutTtl)
@@ -102,11 +102,11 @@ internal sealed class MeasuredRepository(KuboClient kubo, TimeProvider timeProvi
 
     public ulong? TakeImportedPin(Cid cid) => kubo.TakeImportedPin(cid);
 
-    private long ReadDeletedBytes(BlockTrash trash)
+    private long ReadCorrection(BlockUsage usage)
     {
         try
         {
-            return trash.ReadDeletedBytes();
+            return usage.ReadCorrection();
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -14,8 +14,8 @@ internal sealed class RoomCorrector(TimeProvider timeProvider)
     /// <summary>Returns whether Kubo's count has gone below zero, as after deleting blocks that were copied into its directory.</summary>
     public static bool HasWrapped(ulong size) => size > long.MaxValue;
 
-    /// <summary>Returns Kubo's count without the files that the peer has deleted. It wraps as if Kubo had deleted them.</summary>
-    public static ulong SubtractDeleted(ulong size, long deleted) => unchecked(size - (ulong)deleted);
+    /// <summary>Returns Kubo's count as if Kubo had written and deleted the files that the peer has. It may wrap.</summary>
+    public static ulong Correct(ulong size, long correction) => unchecked(size + (ulong)correction);
 
     /// <summary>Returns the space of a disk, including the bytes that Kubo has deleted lately and the disk does not show yet.</summary>
     public DiskSpace AddLateSpace(DiskSpace disk, ulong repoSize)

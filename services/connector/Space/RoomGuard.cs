@@ -29,6 +29,9 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
     // limits only pins with allocations, as it does in v1.1.6.
     private const ulong KuboDefaultStorageMax = 10_000_000_000;
 
+    // An upload asks for a refresh every 8 MiB, so a quarter of the ample room can go between two measurements, however fast the disk is.
+    private const int MaxSkippedRefreshes = 32;
+
     private static readonly TimeSpan CheckDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SizeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan StatTtl = TimeSpan.FromSeconds(2);
@@ -39,6 +42,7 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
     private (long At, ulong RepoSize, ulong? DiskRoom)? _full;
     private (long At, ulong Room, ulong StorageMax)? _last;
     private int _doubtfulFetches;
+    private int _skippedRefreshes;
     private volatile bool _isTight;
     private volatile bool _hasDefaultLimit;
 
@@ -96,8 +100,9 @@ public sealed class RoomGuard(IKuboRepository client, TimeProvider timeProvider,
     {
         lock (_lock)
         {
-            if (_last is { At: var at } && timeProvider.GetElapsedTime(at) < StatTtl)
+            if (_last is { At: var at } && timeProvider.GetElapsedTime(at) < StatTtl && ++_skippedRefreshes < MaxSkippedRefreshes)
                 return;
+            _skippedRefreshes = 0;
         }
 
         try

@@ -30,7 +30,7 @@ internal static class StallRegistration
                 Folders = MeasuredRepository.GetUsualFolders(service.Context),
                 CollectsGarbage = service.Configuration.Replicas.GcInterval > GoDuration.Zero,
                 Footprint = parts.GetService<Volunteering.RepositoryFootprint>(),
-                Trash = parts.GetService<Hosting.Stores.BlockTrash>(),
+                Usage = parts.GetService<Hosting.Stores.BlockTrash>()?.Usage,
             });
         service.Services.AddSingleton(parts => new StallGuard(
             parts.GetService<PinResumer>() ?? (IKuboRepository)parts.GetRequiredService<MeasuredRepository>(),

@@ -1,3 +1,4 @@
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Space;
@@ -21,6 +22,9 @@ public sealed class UploadKeeper(UploadAdmission admission, PinKeeper pins, Canc
     /// <summary>Heals copies as <see cref="UploadHealer.HealAsync"/> does; null without healing.</summary>
     public Func<HealUploadRequest, CancellationToken, Task<RpcException?>>? Healer { get; init; }
 
+    /// <summary>Without it, all blocks travel in the import.</summary>
+    public IBlockStore? Blocks { get; init; }
+
     /// <summary>Without it, every upload looks for existing pins of its roots.</summary>
     public KnownDamage? Damage { get; init; }
 
@@ -35,6 +39,10 @@ public sealed class UploadKeeper(UploadAdmission admission, PinKeeper pins, Canc
     /// <summary>Admits an upload whose blocks another service sends to the IPFS daemon.</summary>
     public async Task<IAdmittedUpload> AdmitDirectAsync(CancellationToken cancellationToken) =>
         Begin(await admission.BeginAsync(cancellationToken), Observer);
+
+    /// <inheritdoc/>
+    public ValueTask<IImportBypass?> OpenWriterAsync(CancellationToken cancellationToken) =>
+        Blocks?.OpenWriterAsync(cancellationToken) ?? default;
 
     /// <inheritdoc/>
     public async Task HealAsync(HealUploadRequest request, CancellationToken cancellationToken)

@@ -101,7 +101,7 @@ public sealed class CollectorCoreTests : IDisposable
         trash.TryMove(Root.Multihash);
         File.WriteAllText(path, "newer");
         trash.RestoreAll();
-        Assert.Equal(("newer", 3), (File.ReadAllText(path), trash.ReadDeletedBytes()));
+        Assert.Equal(("newer", 3), (File.ReadAllText(path), -trash.Usage.ReadCorrection()));
         Assert.Empty(trash.Delete([Root.Multihash]));
     }
 
@@ -120,7 +120,7 @@ public sealed class CollectorCoreTests : IDisposable
         trash.Delete(Enumerable.Range(0, 3).Select(number =>
         {
             // This is what the next start would find after a crash.
-            counted.Add(new BlockTrash(folder).ReadDeletedBytes());
+            counted.Add(-new BlockTrash(folder).Usage.ReadCorrection());
             var hash = CidPrefix.V1.Sum(Multicodec.Raw, [(byte)number]).Multihash;
             Directory.CreateDirectory(Path.GetDirectoryName(folder.GetPath(hash))!);
             File.WriteAllBytes(folder.GetPath(hash), new byte[100]);
@@ -128,7 +128,7 @@ public sealed class CollectorCoreTests : IDisposable
             return hash;
         }));
 
-        Assert.Equal([0, 100, 200, 300], counted.Append(trash.ReadDeletedBytes()));
+        Assert.Equal([0, 100, 200, 300], counted.Append(-trash.Usage.ReadCorrection()));
     }
 
     [Theory]

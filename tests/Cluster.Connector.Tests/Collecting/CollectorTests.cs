@@ -71,14 +71,14 @@ public sealed class CollectorTests
         await peer.PutAsync(CreateLeaf(1_000_000));
         await peer.CollectWellAsync();
         var counted = (long)(await peer.Client.RepoStatAsync()).RepoSize;
-        Assert.InRange(peer.Trash.ReadDeletedBytes(), 1_000_000, 1_001_000);
+        Assert.InRange(-peer.Trash.Usage.ReadCorrection(), 1_000_000, 1_001_000);
 
         await peer.Daemon.StopAsync();
-        peer.Trash.CorrectDiskUsage();
-        peer.Trash.CorrectDiskUsage();
+        peer.Trash.Usage.HandToKubo();
+        peer.Trash.Usage.HandToKubo();
         await peer.Daemon.RestartAsync();
 
-        Assert.Equal(0, peer.Trash.ReadDeletedBytes());
+        Assert.Equal(0, peer.Trash.Usage.ReadCorrection());
         Assert.InRange(counted - (long)(await peer.Client.RepoStatAsync()).RepoSize, 950_000, 1_050_000);
     }
 

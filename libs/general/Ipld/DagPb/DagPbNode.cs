@@ -54,7 +54,12 @@ public sealed record DagPbNode(IReadOnlyList<DagPbLink> Links, ReadOnlyMemory<by
 
     /// <summary>Decodes a block as strictly as go-codec-dagpb does.</summary>
     /// <exception cref="IpldDecodeException">The block is not dag-pb; the message is that of go-codec-dagpb.</exception>
-    public static DagPbNode Decode(ReadOnlySpan<byte> block)
+    public static DagPbNode Decode(ReadOnlySpan<byte> block) => Decode(block, copiesData: true);
+
+    /// <summary>Checks a block as <see cref="Decode(ReadOnlySpan{byte})"/> does, and returns its links without copying its data.</summary>
+    public static IReadOnlyList<DagPbLink> DecodeLinks(ReadOnlySpan<byte> block) => Decode(block, copiesData: false).Links;
+
+    private static DagPbNode Decode(ReadOnlySpan<byte> block, bool copiesData)
     {
         var reader = BlockProtobuf.Read(block);
         var links = new List<DagPbLink>();
@@ -76,7 +81,8 @@ public sealed record DagPbNode(IReadOnlyList<DagPbLink> Links, ReadOnlyMemory<by
                         throw new IpldDecodeException("protobuf: (PBNode) duplicate Data section");
                     }
 
-                    data = reader.ReadBytes().ToArray();
+                    var content = reader.ReadBytes();
+                    data = copiesData ? content.ToArray() : [];
                     linksEnded = links.Count > 0;
                     break;
                 case LinksField:

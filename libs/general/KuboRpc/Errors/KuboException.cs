@@ -12,7 +12,7 @@ public abstract class KuboException(string message, Exception? inner = null) : E
     public virtual bool IsDaemonAway => Cause == KuboErrorCause.ShuttingDown;
 
     /// <summary>Whether the IPFS daemon has reported an error that a disk which rejects writes can cause, other than a full one.</summary>
-    public bool MayBeWriteError => this is KuboResponseException or InvalidKuboResponseException
+    public bool MayBeWriteError => this is KuboResponseException or InvalidKuboResponseException or BlockWriteException
         && !IsDaemonAway && Cause is KuboErrorCause.Other or KuboErrorCause.ReadOnly or KuboErrorCause.OutOfResources;
 
     /// <summary>The cause of the error.</summary>
@@ -101,6 +101,14 @@ public sealed class NoRoomException : KuboException
     /// <summary>Creates the exception from the error with which the IPFS daemon fails to write.</summary>
     public NoRoomException(string storeError)
         : base($"the IPFS daemon cannot store anything: {storeError}") => Cause = KuboErrorCause.NoRoom;
+}
+
+/// <summary>Thrown when an <see cref="IImportBypass"/> cannot store a block.</summary>
+public sealed class BlockWriteException : KuboException
+{
+    /// <summary>Creates the exception, with the cause that the same failure would have in the IPFS daemon.</summary>
+    public BlockWriteException(string message, KuboErrorCause cause = KuboErrorCause.Other, Exception? inner = null)
+        : base(message, inner) => Cause = cause;
 }
 
 /// <summary>Thrown when a pin that may only join a batch needs a request of its own.</summary>

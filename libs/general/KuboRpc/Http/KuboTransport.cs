@@ -84,6 +84,8 @@ internal sealed class KuboTransport : IDisposable
         try
         {
             using var request = Request(target, content);
+            if (refusal.AwaitsContinue)
+                request.Headers.ExpectContinue = true;
             return (await SendAsync(invoker, request, target, limit, invoker))!;
         }
         catch
@@ -162,6 +164,7 @@ internal sealed class KuboTransport : IDisposable
         MaxConnectionsPerServer = _options.MaxConnections,
         PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
         ConnectTimeout = _options.ConnectTimeout,
+        Expect100ContinueTimeout = Timeout.InfiniteTimeSpan,
         UseCookies = false,
         UseProxy = false,
         ActivityHeadersPropagator = null,

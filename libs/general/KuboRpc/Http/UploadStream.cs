@@ -7,6 +7,12 @@ internal sealed class EarlyRefusal
 {
     private volatile bool _arrived;
 
+    /// <summary>
+    /// Whether the body is sent only after the IPFS daemon has begun to read it. The response is then read while the body is sent, so a
+    /// refusal or a broken connection is noticed without a write.
+    /// </summary>
+    public bool AwaitsContinue { get; init; }
+
     public bool HasArrived
     {
         get => _arrived;
@@ -20,19 +26,44 @@ internal sealed class EarlyRefusal
 /// </summary>
 internal sealed class UploadStream(Socket socket, EarlyRefusal refusal) : NetworkStream(socket, ownsSocket: true)
 {
+    private bool _isAnswered;
+
     private static ReadOnlySpan<byte> Success => "HTTP/1.1 200"u8;
+
+    private static ReadOnlySpan<byte> Continue => "HTTP/1.1 100"u8;
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        refusal.AwaitsContinue && !_isAnswered && !buffer.IsEmpty
+            ? ReadStatusAsync(buffer, cancellationToken)
+            : base.ReadAsync(buffer, cancellationToken);
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (refusal.HasArrived || IsRefused())
+        if (refusal.HasArrived || (!refusal.AwaitsContinue && IsRefused()))
             return;
         try
         {
             await base.WriteAsync(buffer, cancellationToken);
         }
-        catch (IOException) when (Socket.Available > 0)
+        catch (IOException) when (refusal.AwaitsContinue || Socket.Available > 0)
         {
             refusal.HasArrived = true;
+        }
+    }
+
+    private async ValueTask<int> ReadStatusAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        var read = 0;
+        try
+        {
+            read = await base.ReadAsync(buffer, cancellationToken);
+            return read;
+        }
+        finally
+        {
+            _isAnswered = !buffer.Span[..read].StartsWith(Continue);
+            if (_isAnswered && !buffer.Span[..read].StartsWith(Success))
+                refusal.HasArrived = true;
         }
     }
 

@@ -21,7 +21,11 @@ public sealed record KuboAnnouncements(bool IsOnline, long WaitingCids, double C
 /// <param name="HasPublicBootstrap">See <see cref="KuboTraits.HasPublicBootstrap"/>.</param>
 /// <param name="SilencingSetting">The key of the setting that keeps it from announcing pins; empty if there is none.</param>
 /// <param name="ConfiguredAddresses">The addresses that the operator has told it to announce.</param>
-public sealed record KuboNetworkSettings(bool HasPublicBootstrap, string SilencingSetting, IReadOnlyList<string> ConfiguredAddresses);
+public sealed record KuboNetworkSettings(bool HasPublicBootstrap, string SilencingSetting, IReadOnlyList<string> ConfiguredAddresses)
+{
+    /// <summary>Whether it announces each block as it stores it, and not only those that a pin reaches.</summary>
+    public bool AnnouncesEachBlock { get; init; }
+}
 
 /// <summary>Reads Kubo's reports on its network. Malformed ones cause an <see cref="InvalidKuboResponseException"/>.</summary>
 internal static class KuboNetworkParser
@@ -68,7 +72,10 @@ internal static class KuboNetworkParser
         string[] configured = JsonFields.Find(root, "Addresses") is { } addresses
             ? [.. ReadAddresses(addresses, "Announce"), .. ReadAddresses(addresses, "AppendAnnounce")]
             : [];
-        return new(KuboTraits.HasPublicBootstrap(JsonFields.Find(root, "Bootstrap")?.GetRawText() ?? string.Empty), silencing, configured);
+        return new(KuboTraits.HasPublicBootstrap(JsonFields.Find(root, "Bootstrap")?.GetRawText() ?? string.Empty), silencing, configured)
+        {
+            AnnouncesEachBlock = silencing is "" or "Provide.DHT.Interval" && (strategy is [""] || strategy.Contains("all")),
+        };
     }
 
     private static string[] ReadAddresses(JsonElement parent, string name) =>

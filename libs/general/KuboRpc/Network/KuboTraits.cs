@@ -10,6 +10,9 @@ public static class KuboTraits
     /// <summary>Returns whether no content can crash the IPFS daemon while it makes a CAR. See <see cref="ExportRule"/>.</summary>
     public static bool ExportsSafely(string agent) => IsFreeOf(KuboFaults.ExportCrash, agent);
 
+    /// <summary>Returns whether the IPFS daemon has the command <c>provide/once</c>.</summary>
+    public static bool ProvidesOnce(string agent) => KuboVersion.FromAgent(agent)?.Number >= new Version(0, 42, 0);
+
     /// <summary>
     /// Returns whether the setting <c>Bootstrap</c>, given as JSON, names the public nodes. The API of an IPFS daemon does not reveal a
     /// swarm key, but a private network cannot use those nodes.

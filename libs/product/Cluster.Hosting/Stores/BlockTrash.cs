@@ -1,10 +1,5 @@
-using System.Globalization;
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
-using System.Text;
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using DurableFiles;
 using Ipld;
 
 namespace Cluster.Hosting.Stores;
@@ -20,16 +15,16 @@ namespace Cluster.Hosting.Stores;
 /// </remarks>
 public sealed partial class BlockTrash(BlockFolder folder)
 {
-    private const int CountLength = 20;
     private const int MinSyncedBytes = 1 << 20;
     private const int MaxUnsyncedBytes = 64 << 20;
     private const int NoSuchFile = 2;
     private const int FileExists = 17;
     private const int InvalidArgument = 22;
 
-    private readonly Lock _lock = new();
     private readonly string _root = folder.TrashRoot;
-    private readonly string _countPath = Path.Join(folder.Root, ".deleted-bytes");
+
+    /// <summary>The count of the deleted bytes. Writers in this process must use the same one.</summary>
+    public BlockUsage Usage { get; } = new(folder);
 
     /// <summary>Creates the directory if it is missing.</summary>
     public void Create() => Directory.CreateDirectory(_root);
@@ -87,57 +82,13 @@ public sealed partial class BlockTrash(BlockFolder folder)
 
             // Each file is counted at once, because nothing could tell its size after a crash.
             unsynced += length;
-            AddDeletedBytes(length, syncs: unsynced >= MaxUnsyncedBytes);
+            Usage.Add(-length, syncs: unsynced >= MaxUnsyncedBytes);
             unsynced = unsynced >= MaxUnsyncedBytes ? 0 : unsynced;
         }
 
         if (unsynced >= MinSyncedBytes)
-            AddDeletedBytes(0, syncs: true);
+            Usage.Add(0, syncs: true);
         return deleted;
-    }
-
-    /// <summary>Returns the bytes that were deleted here and that Kubo still counts in its <c>RepoSize</c>.</summary>
-    public long ReadDeletedBytes()
-    {
-        lock (_lock)
-        {
-            return File.Exists(_countPath)
-                && long.TryParse(File.ReadAllBytes(_countPath), NumberStyles.None, CultureInfo.InvariantCulture, out var bytes)
-                    ? bytes
-                    : 0;
-        }
-    }
-
-    /// <summary>Subtracts the deleted bytes from the count that Kubo reads at its start. Kubo must be stopped.</summary>
-    public void CorrectDiskUsage()
-    {
-        if (ReadDeletedBytes() is not (> 0 and var deleted))
-            return;
-
-        // Kubo counts its blocks again if this file is missing, so a crash between these steps cannot subtract the bytes twice.
-        var path = Path.Join(folder.Root, "diskUsage.cache");
-        var usage = ReadDiskUsage(path);
-        File.Delete(path);
-        File.Delete(_countPath);
-        DirectorySync.Flush(folder.Root);
-        if (usage?["diskUsage"] is JsonValue value && value.TryGetValue(out long counted) && counted > deleted)
-        {
-            usage["diskUsage"] = counted - deleted;
-            AtomicFile.Write(path, Encoding.UTF8.GetBytes(usage.ToJsonString()));
-        }
-    }
-
-    private static JsonObject? ReadDiskUsage(string path)
-    {
-        try
-        {
-            return JsonNode.Parse(File.ReadAllBytes(path)) as JsonObject;
-        }
-        catch (Exception error) when (error is FileNotFoundException or JsonException)
-        {
-            // Kubo does not sync the file, and counts again if it cannot read it.
-            return null;
-        }
     }
 
     /// <summary>Renames a file unless the new name exists, and returns the error number. <c>File.Move</c> may copy instead.</summary>
@@ -174,20 +125,4 @@ public sealed partial class BlockTrash(BlockFolder folder)
     private static partial int RenameAt(int fromFolder, string from, int toFolder, string to, uint flags);
 
     private string GetPath(Multihash hash) => Path.Join(_root, BlockFolder.GetFileName(hash));
-
-    /// <summary>The count is overwritten in place, so that it needs no space on a full disk.</summary>
-    private void AddDeletedBytes(long bytes, bool syncs)
-    {
-        lock (_lock)
-        {
-            // The supervisor may take the file away at any moment. Writing a new one from an earlier reading would count its bytes twice.
-            using var file = File.OpenHandle(_countPath, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
-            Span<byte> text = stackalloc byte[CountLength];
-            _ = long.TryParse(text[..RandomAccess.Read(file, text, 0)], NumberStyles.None, CultureInfo.InvariantCulture, out var before);
-            (before + bytes).TryFormat(text, out _, "D20", CultureInfo.InvariantCulture);
-            RandomAccess.Write(file, text, 0);
-            if (syncs)
-                RandomAccess.FlushToDisk(file);
-        }
-    }
 }

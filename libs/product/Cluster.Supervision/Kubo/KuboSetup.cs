@@ -146,7 +146,7 @@ public sealed class KuboSetup(
         return start with { Api = new UnixDomainSocketEndPoint(sockets.Api), Arguments = ["--api", api], Ports = ports };
     }
 
-    /// <summary>Returns the files that an interrupted collection has left in the trash, and tells Kubo what was deleted.</summary>
+    /// <summary>Returns the files that an interrupted collection has left in the trash, and tells Kubo what was written and deleted.</summary>
     private void RecoverFromCollections()
     {
         try
@@ -158,7 +158,7 @@ public sealed class KuboSetup(
 
             // The Kubo of a killed peer may still be stopping, and would then overwrite the count.
             if (!_repository.IsLocked())
-                trash.CorrectDiskUsage();
+                trash.Usage.HandToKubo();
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or StartupException)
         {

@@ -37,7 +37,7 @@ internal sealed partial class SimConnector : IKuboImporter
     }
 
     async IAsyncEnumerable<long> IKuboImporter.StoreBlocksAsync(
-        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer pacer,
+        IAsyncEnumerable<KuboBlock> blocks, PinSelector selectPins, IImportPacer pacer, IImportBypass? bypass,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var maxDelay = !_cluster.HasSmallDisks ? 0 : _cluster.Random.OneIn(6) ? 15 : 0.5;
