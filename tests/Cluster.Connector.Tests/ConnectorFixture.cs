@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Cluster.Connector.BlockStores;
 using Cluster.Connector.Healing;
 using Cluster.Connector.HostedServices;
 using Cluster.Connector.Services;
@@ -47,7 +48,7 @@ internal sealed class ConnectorFixture : IAsyncDisposable
 
     public static async Task<ConnectorFixture> StartAsync(
         KuboEndpoint address, int triggerInterval = 0, TimeSpan? resolveTimeout = null, PinKeeper? pins = null, KuboClient? kubo = null,
-        bool heals = false, KnownDamage? damage = null)
+        bool heals = false, KnownDamage? damage = null, IBlockStore? blocks = null)
     {
         var stopping = new CancellationTokenSource();
         var meter = new Meter("connector tests");
@@ -61,6 +62,7 @@ internal sealed class ConnectorFixture : IAsyncDisposable
         var keeper = new UploadKeeper(new(uploads, pins.Room, TimeProvider.System), pins, stopping.Token)
         {
             Healer = heals ? CreateHealer(kubo, new(kubo, uploads, parts.Deleter), journal, meter).HealAsync : null,
+            Blocks = blocks,
             Damage = damage,
             Observer = observer,
         };

@@ -146,7 +146,7 @@ public sealed class KuboSetup(
         return start with { Api = new UnixDomainSocketEndPoint(sockets.Api), Arguments = ["--api", api], Ports = ports };
     }
 
-    /// <summary>Returns the files that an interrupted collection has left in the trash, and tells Kubo what was written and deleted.</summary>
+    /// <summary>Returns the files that an interrupted collection has left in the trash, and corrects the count of bytes.</summary>
     private void RecoverFromCollections()
     {
         try
