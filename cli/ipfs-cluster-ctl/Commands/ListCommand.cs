@@ -35,6 +35,7 @@ internal static class ListCommand
         [
             Option.Boolean("Print entries as they arrive, so that a huge directory begins at once", "unsorted", "U"),
             Option.Boolean("List all that is below the directory, with paths", "recursive", "r", "R"),
+            Option.Boolean("Also print the stored modes and dates; - stands for none", "long", "l"),
             Option.Text("Print only the entries whose name has this `TEXT`", "search"),
             Option.Integer("Print at most this many entries", "limit"),
             Option.Text("Continue after a page that --limit has ended", "page-token"),
@@ -61,18 +62,28 @@ internal static class ListCommand
         {
             EntryType.Directory => context.Client.CallStreamAsync<ContentEntry>(listing, cancellationToken),
             EntryType.Unspecified => throw new CommandException(string.Empty, $"{cid} is neither a file nor a directory."),
+            _ when listing.Attributes && path.Length > 0 && listing.Filter.Length == 0 => ListInParent(),
             _ => AsyncEnumerable.Repeat(
                 new ContentEntry { Name = info.Name, Cid = info.Cid, Type = info.Type, SizeBytes = info.SizeBytes },
                 SimilarNames.CreateFilter(listing.Filter)(info.Name) ? 1 : 0),
         };
         var emptyText = listing.PageToken.Length > 0 ? "There are no more entries." : listing.Filter.Length > 0 ? "No name matches." : null;
         var ordered = isPlain && !invocation.Boolean("unsorted") ? Sort(entries) : entries;
-        await PrintAsync(invocation, context, ordered, cancellationToken, emptyText);
+        await PrintAsync(invocation, context, ordered, cancellationToken, emptyText, listing.Attributes);
+
+        // Only a listing has the mode and the date of an entry.
+        IAsyncEnumerable<ContentEntry> ListInParent()
+        {
+            var parent = FolderPaths.GetParent(path.TrimEnd('/'));
+            var siblings = new ListDirectoryRequest { Cid = $"{cid}", Path = parent, Filter = info.Name, Attributes = true };
+            return context.Client.CallStreamAsync<ContentEntry>(siblings, cancellationToken).Where(entry => entry.Name == info.Name);
+        }
     }
 
     private static ListDirectoryRequest ReadOptions(Invocation invocation) => new()
     {
         Recursive = invocation.Boolean("recursive"),
+        Attributes = invocation.Boolean("long"),
         Filter = invocation.Text("search"),
         PageSize = invocation.Integer("limit") is >= 0 and var limit
             ? int.CreateSaturating(limit)
@@ -89,16 +100,18 @@ internal static class ListCommand
         CtlContext context,
         IAsyncEnumerable<ContentEntry> entries,
         CancellationToken cancellationToken,
-        string? emptyText = null)
+        string? emptyText = null,
+        bool isLong = false)
     {
-        var table = context.GetTableWidth(invocation) is { } width
-            ? new Table(width, new("CID"), new("SIZE") { IsNumber = true }, new("NAME"))
-            : null;
+        var table = context.GetTableWidth(invocation) is not { } width ? null
+            : isLong ? new Table(width, new("CID"), new("MODE"), new("MODIFIED"), new("SIZE") { IsNumber = true }, new("NAME"))
+            : new Table(width, new("CID"), new("SIZE") { IsNumber = true }, new("NAME"));
         await foreach (var page in ReadPagesAsync(entries, context.Clock, cancellationToken))
         {
             await (table is null
-                ? WriteLinesAsync(invocation, context, page)
-                : invocation.Output.WriteAsync(table.Format(page.Select(static e => (string[])[e.Cid, FormatSize(e), GetName(e)]))));
+                ? WriteLinesAsync(invocation, context, page, isLong)
+                : invocation.Output.WriteAsync(
+                    table.Format(page.Select(e => (string[])[.. GetFirstColumns(e, isLong), FormatSize(e), GetName(e)]))));
             await invocation.Output.FlushAsync(cancellationToken);
             if (page[^1].NextPageToken is { Length: > 0 } token && !context.Json)
                 await invocation.NoteAsync($"there may be more entries. To continue, add --page-token {token}");
@@ -135,13 +148,14 @@ internal static class ListCommand
         }
     }
 
-    private static async Task WriteLinesAsync(Invocation invocation, CtlContext context, List<ContentEntry> page)
+    private static async Task WriteLinesAsync(Invocation invocation, CtlContext context, List<ContentEntry> page, bool isLong)
     {
         foreach (var entry in page)
         {
             // Scripts pass these names on to "get", and could not tell a link's mark from an @ that belongs to the name.
             var columns = entry.Type == EntryType.Directory ? $"- {GetPath(entry)}/" : $"{entry.SizeBytes} {GetPath(entry)}";
-            await ApiCommand.PrintAsync(invocation, context, entry, $"{entry.Cid} {TerminalText.Escape(columns)}\n");
+            var line = $"{string.Join(' ', GetFirstColumns(entry, isLong))} {TerminalText.Escape(columns)}\n";
+            await ApiCommand.PrintAsync(invocation, context, entry, line);
             if (entry.Type == EntryType.Symlink && !context.Json)
                 await invocation.NoteAsync($"{GetPath(entry)} is a symbolic link.");
         }
@@ -162,6 +176,13 @@ internal static class ListCommand
             isLink = await reader.ReadAsync(token) is { Entry.EntryType: TarEntryType.SymbolicLink };
         }
     }
+
+    private static string[] GetFirstColumns(ContentEntry entry, bool isLong) => !isLong ? [entry.Cid] :
+    [
+        entry.Cid,
+        entry.HasMode ? Convert.ToString(entry.Mode, 8).PadLeft(4, '0') : "-",
+        entry.ModifyTime is { } time ? HumanReadable.Time(time) : "-",
+    ];
 
     private static string GetPath(ContentEntry entry) => entry.Directory.Length > 0 ? $"{entry.Directory}/{entry.Name}" : entry.Name;
 

@@ -209,6 +209,8 @@ internal sealed class ArchiveExtractor(string target)
         {
             if (entry.Type != TarEntryType.SymbolicLink)
                 file.LastWriteTimeUtc = entry.Time;
+            else if (!ForWindows)
+                CLibrary.SetModified(path, Mirroring.FileTime.FromDate(entry.Time));
 
             // Content without a stored mode arrives with the default one, and then the user's umask decides.
             var isStored = entry.Mode != UnixFileMode.None && entry.Mode != (isDirectory ? DefaultDirectoryMode : DefaultFileMode);

@@ -21,6 +21,7 @@ internal static class FolderCommands
             VersionCommands.List,
             LifetimeCommands.Create,
             PutCommand.Command,
+            Pulling.PullCommand.Command,
             new("rm", "Remove files from a stored folder")
             {
                 Description = $"""

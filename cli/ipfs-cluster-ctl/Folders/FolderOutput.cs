@@ -30,15 +30,32 @@ internal static class FolderOutput
 
     public static string Format(FolderDifference difference)
     {
-        var kind = difference.Kind switch { DifferenceKind.Added => "added  ", DifferenceKind.Removed => "removed", _ => "changed" };
-        return $"{kind} {TerminalText.Escape(difference.Path)}{(difference.Type == EntryType.Directory ? "/" : "")}\n";
+        var kind = difference.AttributesOnly ? "touched" : Describe(difference.Kind);
+        return $"{kind,-7} {TerminalText.Escape(difference.Path)}{(difference.Type == EntryType.Directory ? "/" : "")}\n";
     }
+
+    /// <summary>Returns the versions that have changed a path. The entry of an unpinned one is not known.</summary>
+    public static string Format(IEnumerable<PathVersion> changes) => FormatTable(
+        ["NO", "ID", "MADE", "BY", "PATH", "SIZE", "CHANGE"],
+        changes.Select(static string[] (change) =>
+        [
+            $"{change.Version.Number}",
+            OrDash(change.Version.Id),
+            FormatDate(change.Version),
+            OrDash(change.Version.Author),
+            change.Version.Pinned ? Describe(change.Kind) : "unpinned",
+            change.Type == EntryType.File ? HumanReadable.Bytes((ulong)change.SizeBytes) : "-",
+            Describe(change.Version),
+        ]));
+
+    private static string Describe(DifferenceKind kind) =>
+        kind switch { DifferenceKind.Added => "added", DifferenceKind.Removed => "removed", _ => "changed" };
 
     private static string FormatOthers(IEnumerable<string> cids) =>
         ToLines(cids.Select(static cid => $"{cid} has the name too, and is outside the history."));
 
     private static string FormatVersions(IEnumerable<FolderVersion> versions, Predicate<FolderVersion> isHead) => FormatTable(
-        ["NO", "ID", "STATE", "CID", "MADE", "BY", "CHANGE"],
+        ["NO", "ID", "STATE", "CID", "MADE", "BY", "ADDED", "CHANGE"],
         versions.Select(string[] (version) =>
         [
             $"{version.Number}",
@@ -47,6 +64,7 @@ internal static class FolderOutput
             version.Cid,
             FormatDate(version),
             OrDash(version.Author),
+            version.HasAddedBytes ? HumanReadable.Bytes((ulong)version.AddedBytes) : "-",
             Describe(version),
         ]));
 

@@ -1,7 +1,10 @@
 using Cluster.CommandLine;
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Commands;
 using Cluster.Ctl.Output;
+using Cluster.Ctl.Pulling;
+using Cluster.RestClient;
 using Option = Cluster.CommandLine.Option;
 
 namespace Cluster.Ctl.Folders;
@@ -32,30 +35,41 @@ internal static class VersionCommands
     {
         Description = """
             The newest comes first. Wherever content is read, NAME@VERSION means one of them,
-            by its number, its ID or its CID.
+            by its number, its ID or its CID. ADDED is the space that a version has taken
+            beyond the one before it. With a path, lists only the versions that have changed
+            that path, each compared with the nearest pinned one before it.
 
-            Example:
+            Examples:
               ipfs-cluster-ctl folder versions photos
+              ipfs-cluster-ctl folder versions photos/2026/beach.jpg
             """,
-        Arguments = "<FOLDER>",
+        Arguments = "<FOLDER[/PATH]>",
         Options = [Option.Integer("Show only this many", "limit"), FolderOptions.Owner],
         Action = CtlContext.Command(ListVersionsAsync),
     };
 
-    public static Command Diff { get; } = new("diff", "List the paths in which two versions differ")
+    public static Command Diff { get; } = new("diff", "List the paths in which two versions, or a version and a directory, differ")
     {
         Description = """
-            Prints "added", "removed" or "changed" and the path. With one argument, compares
-            that version with the one before it. Both versions must be pinned.
+            Prints "added", "removed" or "changed" and the path, or "touched" if only its
+            mode or date differs. With one argument, compares that version with the one before
+            it. Both versions must be pinned.
+
+            An argument that begins with ./, ../ or / is a local directory. The exit code is
+            then 1 if they differ, and otherwise 3 if something could not be compared.
 
             Examples:
               ipfs-cluster-ctl folder diff photos
               ipfs-cluster-ctl folder diff photos@3 photos
+              ipfs-cluster-ctl folder diff photos ./photos
             """,
         Arguments = "[OLD] <NEW>",
         MaxArguments = 2,
-        Options = [FolderOptions.Owner],
-        Action = CtlContext.Command(DiffAsync),
+        Options = [.. PullCommand.LocalOptions, FolderOptions.Owner],
+        Action = static (invocation, cancellationToken) =>
+            invocation.Arguments.Any(PullCommand.IsLocal)
+                ? PullCommand.Diff(invocation, cancellationToken)
+                : CtlContext.Command(DiffAsync)(invocation, cancellationToken),
     };
 
     public static Command Rollback { get; } = new("rollback", "Return a folder to an earlier version")
@@ -103,7 +117,7 @@ internal static class VersionCommands
 
     private static async Task ListAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
-        if (Array.Find(["unsorted", "recursive", "search", "limit", "page-token"], invocation.IsGiven) is { } option)
+        if (Array.Find(["unsorted", "recursive", "long", "search", "limit", "page-token"], invocation.IsGiven) is { } option)
             throw new CommandException("parsing arguments", $"--{option} applies to the entries of a folder, so name one");
         var request = new ListFoldersRequest { PageSize = PageSize, Owner = invocation.Text("owner") };
         var all = new ListFoldersResponse();
@@ -122,6 +136,38 @@ internal static class VersionCommands
         var limit = !invocation.IsGiven("limit") ? int.MaxValue
             : invocation.Integer("limit") is > 0 and var given ? given : throw new CommandException("parsing --limit", "give 1 or more");
         var request = new ListFolderVersionsRequest { Folder = FolderOptions.GetName(invocation), Owner = invocation.Text("owner") };
+        try
+        {
+            await ListAllVersionsAsync(invocation, request, limit, cancellationToken);
+        }
+        catch (ClusterApiException error) when (error.Cause == ErrorCause.NotPinned && request.Folder.AsSpan().Contains('/'))
+        {
+            // A name may contain slashes, and the whole text wins.
+            var target = await FolderPath.ResolveAsync(invocation, request.Folder, cancellationToken);
+            request.Folder = target.Folder;
+            await (target.Path.Length == 0
+                ? ListAllVersionsAsync(invocation, request, limit, cancellationToken)
+                : ListPathVersionsAsync(invocation, target, limit, cancellationToken));
+        }
+    }
+
+    private static async Task ListPathVersionsAsync(
+        Invocation invocation, FolderPath target, int limit, CancellationToken cancellationToken)
+    {
+        var context = CtlContext.Get(invocation);
+        var request = new ListPathVersionsRequest { Folder = target.Folder, Path = target.Path, Owner = invocation.Text("owner") };
+        var versions = await context.Client.CallStreamAsync<PathVersion>(request, cancellationToken).Take(limit)
+            .ToListAsync(cancellationToken);
+        if (!context.Json)
+            await invocation.Output.WriteAsync(FolderOutput.Format(versions));
+        foreach (var version in context.Json ? versions : [])
+            await JsonOutput.WriteAsync(invocation.Output, version);
+    }
+
+    private static async Task ListAllVersionsAsync(
+        Invocation invocation, ListFolderVersionsRequest request, int limit, CancellationToken cancellationToken)
+    {
+        var context = CtlContext.Get(invocation);
         var all = new ListFolderVersionsResponse();
         do
         {
@@ -140,6 +186,8 @@ internal static class VersionCommands
 
     private static async Task DiffAsync(Invocation invocation, CtlContext context, CancellationToken cancellationToken)
     {
+        if (Array.Find(["checksum", "ignore", "ignore-rules-path"], invocation.IsGiven) is { } option)
+            throw new CommandException("parsing arguments", $"--{option} applies to a local directory, so name one, such as ./photos");
         var request = invocation.Arguments switch
         {
             [var from, var to] => new DiffFolderRequest { From = from, To = to },

@@ -1,0 +1,47 @@
+using Cluster.Ctl.Commands;
+using Cluster.Ctl.Mirroring;
+
+namespace Cluster.Ctl.Pulling;
+
+/// <summary>A path of the copy: a directory on either side, or another entry that is not known to be equal on both.</summary>
+internal sealed class CopyEntry(CopyEntry? parent, string name, RemoteNode? remote, FileStamp? local)
+{
+    public CopyEntry? Parent => parent;
+
+    public string Name => name;
+
+    /// <summary>The names below the root, joined by slashes.</summary>
+    public string Path { get; } = parent is null ? "" : parent.GetChildPath(name);
+
+    /// <summary>The entry of the folder; null if it has none.</summary>
+    public RemoteNode? Remote => remote;
+
+    /// <summary>The entry on the disk; null if there is none.</summary>
+    public FileStamp? Local { get; set; } = local;
+
+    /// <summary>The record of the pull that has last written or verified the local file.</summary>
+    public CopyRecord? Record { get; set; }
+
+    /// <summary>The digest of the local file, once it is known.</summary>
+    public UInt128? Digest { get; set; }
+
+    /// <summary>Whether both sides have a file with the same bytes, or a link with the same target.</summary>
+    public bool HasSameContent { get; set; }
+
+    /// <summary>Whether it must be left alone, with all that is below it. The user has been told why.</summary>
+    public bool IsBlocked { get; set; }
+
+    /// <summary>Whether a local directory has an entry that stays, so that it cannot be removed.</summary>
+    public bool HasRemainder { get; set; }
+
+    /// <summary>Whether the entries of a directory have been changed, which has altered its date.</summary>
+    public bool IsEdited { get; set; }
+
+    public bool IsRemoteDirectory => remote is { Kind: NodeKind.Directory };
+
+    public bool IsLocalDirectory => Local is { Kind: FileKind.Folder };
+
+    public bool HasSameAttributes => remote is not null && Local is { } stamp && remote.HasMode(stamp) && remote.HasDate(stamp);
+
+    public string GetChildPath(string child) => Path.Length == 0 ? child : $"{Path}/{child}";
+}
