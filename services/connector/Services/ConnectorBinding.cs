@@ -4,9 +4,9 @@ using Cluster.Contracts.V1;
 using Cluster.Hosting.Server;
 using Cluster.Model;
 using Google.Protobuf;
-using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Contract = Cluster.Contracts.V1.Connector;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace Cluster.Connector.Services;
 
