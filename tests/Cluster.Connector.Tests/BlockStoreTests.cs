@@ -16,8 +16,6 @@ public sealed class BlockStoreTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipfs
     private const string Files = "files";
     private const string Api = "api";
 
-    private static readonly ReadTurn AtOnce = static (readAsync, _) => readAsync();
-
     private readonly CountingObserver _requests = new();
     private readonly FakeTimeProvider _time = new();
     private readonly string _folder = Directory.CreateTempSubdirectory("block-store-").FullName;
@@ -48,7 +46,7 @@ public sealed class BlockStoreTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipfs
         var cids = Array.ConvertAll(blocks, block => block.Cid);
         var expected = Array.ConvertAll(blocks, block => block.Data.ToArray());
 
-        Assert.Equal(expected, await store.ReadHashedAsync(cids, AtOnce, default));
+        Assert.Equal(expected, await store.ReadHashedAsync(cids, new(), default));
         Assert.Equal(expected[2..], await ReadAsync(store, cids[2..]));
         foreach (var fromDisk in (bool[])[false, true])
         {
@@ -81,7 +79,7 @@ public sealed class BlockStoreTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipfs
             Directory.CreateDirectory(Folder.GetPath(blocks[1].Cid.Multihash));
         var cids = Array.ConvertAll(blocks, block => block.Cid);
 
-        Assert.Null((await store.ReadHashedAsync(cids, AtOnce, default))[1]);
+        Assert.Null((await store.ReadHashedAsync(cids, new(), default))[1]);
         var read = await ReadAsync(store, cids);
         Assert.Equal(state == LocalBlockState.Missing, read[1] is null);
         Assert.Equal(blocks[2].Data.ToArray(), read[2]);
@@ -165,7 +163,7 @@ public sealed class BlockStoreTests(IpfsDaemonFixture ipfs) : IClassFixture<Ipfs
         foreach (var store in (IBlockStore[])[api, files])
         {
             Assert.Null(Assert.Single(await ReadAsync(store, [denied.Cid])));
-            Assert.Null(Assert.Single(await store.ReadHashedAsync([denied.Cid], AtOnce, default)));
+            Assert.Null(Assert.Single(await store.ReadHashedAsync([denied.Cid], new(), default)));
             await Assert.ThrowsAsync<KuboResponseException>(() => store.RequireNotBlockedAsync(denied.Cid, "", default));
             Assert.Equal(LocalBlockState.Read, (await store.HashBlockAsync(denied.Cid, default)).State);
         }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Backup;
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.RestClient;
 using Google.Protobuf;
@@ -25,6 +26,7 @@ internal sealed class ApiBackupSource(ClusterClient client) : IBackupSource
         {
             foreach (var result in response.Blocks)
                 yield return Convert(result);
+            PooledBlocks.Release(response.Blocks);
         }
     }
 

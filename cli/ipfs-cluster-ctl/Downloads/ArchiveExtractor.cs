@@ -4,6 +4,7 @@ using Cluster.Ctl.Platform;
 using Cluster.Model;
 using Cluster.Web;
 using Ipld;
+using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Ctl.Downloads;
 
@@ -89,10 +90,10 @@ internal sealed class ArchiveExtractor(string target)
         while (await reader.ReadAsync(cancellationToken) is var (entry, name, linkName))
         {
             var saved = Place(entry, name, source);
-            Create(entry, linkName, Path.Join(_root, saved.Place));
+            using var file = Create(entry, linkName, Path.Join(_root, saved.Place));
             _entries.Add(saved.Source, saved);
-            if (saved.Length > 0)
-                await AppendAsync(saved, entry.DataStream ?? Stream.Null, cancellationToken);
+            if (file is not null && saved.Length > 0)
+                await AppendAsync(file, saved, entry.DataStream ?? Stream.Null, cancellationToken);
         }
 
         // A response that was broken off throws at its end.
@@ -105,18 +106,7 @@ internal sealed class ArchiveExtractor(string target)
     public async Task AppendAsync(SavedEntry entry, Stream data, CancellationToken cancellationToken)
     {
         using var file = File.OpenHandle(Path.Join(_root, entry.Place), FileMode.Open, FileAccess.Write);
-        while (await data.ReadAsync(_buffer, cancellationToken) is > 0 and var read)
-        {
-            if (entry.Written.Bytes + read > entry.Length)
-                throw Reject(entry.Name, "is longer than the peer has announced");
-            await RandomAccess.WriteAsync(file, _buffer.AsMemory(0, read), entry.Written.Bytes, cancellationToken);
-            entry.Written = SavedEntry.Extend(entry.Written, _buffer.AsSpan(0, read));
-            Bytes += read;
-            Progress?.Invoke(Files, Bytes);
-        }
-
-        if (entry.Written.Bytes != entry.Length)
-            throw new EndOfStreamException();
+        await AppendAsync(file, entry, data, cancellationToken);
     }
 
     /// <summary>Moves the complete content to the target.</summary>
@@ -134,6 +124,24 @@ internal sealed class ArchiveExtractor(string target)
 
     private static InvalidDataException Reject(string name, string reason) =>
         new($"the content has an entry \"{LocalNames.Escape(name, forWindows: false)}\" that {reason}");
+
+    private async Task AppendAsync(SafeFileHandle file, SavedEntry entry, Stream data, CancellationToken cancellationToken)
+    {
+        while (await data.ReadAsync(_buffer, cancellationToken) is > 0 and var read)
+        {
+            if (entry.Written.Bytes + read > entry.Length)
+                throw Reject(entry.Name, "is longer than the peer has announced");
+
+            // An asynchronous write would only hand each small file to another thread.
+            RandomAccess.Write(file, _buffer.AsSpan(0, read), entry.Written.Bytes);
+            entry.Written = SavedEntry.Extend(entry.Written, _buffer.AsSpan(0, read));
+            Bytes += read;
+            Progress?.Invoke(Files, Bytes);
+        }
+
+        if (entry.Written.Bytes != entry.Length)
+            throw new EndOfStreamException();
+    }
 
     /// <summary>Chooses the place of an entry below the root.</summary>
     private SavedEntry Place(TarEntry entry, string name, string top)
@@ -164,7 +172,8 @@ internal sealed class ArchiveExtractor(string target)
         return place;
     }
 
-    private void Create(TarEntry entry, string linkName, string path)
+    /// <returns>The open file, if the entry is one.</returns>
+    private SafeFileHandle? Create(TarEntry entry, string linkName, string path)
     {
         switch (entry.EntryType)
         {
@@ -178,12 +187,14 @@ internal sealed class ArchiveExtractor(string target)
                     CLibrary.CreateLink(path, FileNameText.ToBytes(linkName));
                 break;
             case var type when IsFile(type):
-                File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write).Dispose();
+                var file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write);
                 Files++;
-                break;
+                return file;
             default:
                 throw Reject(entry.Name, "is no file, directory or symbolic link");
         }
+
+        return null;
     }
 
     /// <summary>Gives a saved entry its time, its mode and its exact name, and notes what the system does not allow.</summary>

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Cluster.Contracts;
+using Cluster.Contracts.Api.V1;
 using Cluster.Model;
 using Google.Protobuf;
 
@@ -72,6 +73,8 @@ public sealed partial class ClusterClient
             await body.ReadExactlyAsync(payload, cancellationToken);
             if (flag == ConnectEnvelope.End)
                 return ReadEnd(payload) is { } error ? throw error : null;
+            if (typeof(T) == typeof(ReadBlocksResponse))
+                return PooledBlocks.Parse(payload);
             IMessage message = new T();
             message.MergeFrom(payload.Span);
             return message;

@@ -11,7 +11,8 @@ internal sealed class LineReader(Stream stream)
     /// <summary>Counted for each field, because millions of tiny ones would take far more memory than their text.</summary>
     private const int FieldOverhead = 64;
 
-    private readonly byte[] _buffer = new byte[32 * 1024];
+    // It takes a whole part of a download with its framing, and is still no large object.
+    private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(80_000);
     private int _start;
     private int _end;
 

@@ -55,7 +55,7 @@ internal sealed partial class ApiBlockStore
         Task<LocalBlockState> StartRead(int index) => _kubo.InspectLocalBlockAsync(cids[index], buffers[index % width], ended.Token);
     }
 
-    public async Task<byte[]?[]> ReadHashedAsync(IReadOnlyList<Cid> cids, ReadTurn inTurnAsync, CancellationToken cancellationToken)
+    public async Task<byte[]?[]> ReadHashedAsync(IReadOnlyList<Cid> cids, BlockReading reading, CancellationToken cancellationToken)
     {
         var blocks = new byte[]?[cids.Count];
         var hasMissed = false;
@@ -63,7 +63,7 @@ internal sealed partial class ApiBlockStore
         await Parallel.ForAsync(0, cids.Count, options, async (index, token) =>
         {
             if (!hasMissed)
-                await inTurnAsync(() => ReadOneAsync(index, token), token);
+                await reading.InTurnAsync(() => ReadOneAsync(index, token), token);
         });
         return blocks;
 

@@ -53,12 +53,13 @@ internal readonly partial record struct BlockFile(BlockFileState State, ArraySeg
     };
 
     /// <summary>Reads a file into an array of exactly its size.</summary>
-    public static BlockFile ReadOwned(string path) => Read(path, flags: 0, isPooled: false);
+    public static BlockFile ReadOwned(string path, Func<int, byte[]>? allocate = null) =>
+        Read(path, flags: 0, allocate ?? (static length => GC.AllocateUninitializedArray<byte>(length)));
 
     /// <summary>Reads a file into a pooled array, which the caller should <see cref="Release"/>.</summary>
     /// <param name="path">The file.</param>
     /// <param name="fromDisk">Whether to pass by the page cache, if the file system can do that.</param>
-    public static BlockFile ReadPooled(string path, bool fromDisk = false) => Read(path, fromDisk ? Direct : 0, isPooled: true);
+    public static BlockFile ReadPooled(string path, bool fromDisk = false) => Read(path, fromDisk ? Direct : 0, RentArray);
 
     /// <summary>Drops a file from the page cache, so that the next read gets the bytes of the disk.</summary>
     public static void Evict(string path)
@@ -75,14 +76,16 @@ internal readonly partial record struct BlockFile(BlockFileState State, ArraySeg
             ArrayPool<byte>.Shared.Return(array);
     }
 
-    private static BlockFile Read(string path, int flags, bool isPooled)
+    private static byte[] RentArray(int length) => ArrayPool<byte>.Shared.Rent(length);
+
+    private static BlockFile Read(string path, int flags, Func<int, byte[]> allocate)
     {
-        var error = TryRead(path, flags, isPooled, out var result);
+        var error = TryRead(path, flags, allocate, out var result);
         return error switch
         {
             0 => result,
-            InvalidArgument when flags != 0 => Read(path, flags: 0, isPooled),
-            Interrupted => Read(path, flags, isPooled),
+            InvalidArgument when flags != 0 => Read(path, flags: 0, allocate),
+            Interrupted => Read(path, flags, allocate),
             NoSuchFile => new(BlockFileState.Absent),
             InputOutputError or MediumError or BadChecksum or NeedsCleaning => new(BlockFileState.Unreadable),
             _ => default,
@@ -90,7 +93,7 @@ internal readonly partial record struct BlockFile(BlockFileState State, ArraySeg
     }
 
     /// <returns>The number of the error, or 0.</returns>
-    private static unsafe int TryRead(string path, int flags, bool isPooled, out BlockFile result)
+    private static unsafe int TryRead(string path, int flags, Func<int, byte[]> allocate, out BlockFile result)
     {
         result = default;
         using var file = Open(path, flags, out var error);
@@ -104,7 +107,7 @@ internal readonly partial record struct BlockFile(BlockFileState State, ArraySeg
         var length = (int)end;
         var unit = flags == 0 ? 1 : Alignment;
         var wanted = (length + unit - 1) / unit * unit;
-        var array = isPooled ? ArrayPool<byte>.Shared.Rent(wanted + unit - 1) : GC.AllocateUninitializedArray<byte>(length);
+        var array = allocate(wanted + unit - 1);
         fixed (byte* memory = array)
         {
             var start = (int)(-(nint)memory & (unit - 1));

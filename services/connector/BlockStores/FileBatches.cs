@@ -11,7 +11,7 @@ namespace Cluster.Connector.BlockStores;
 /// <param name="timeProvider">Measures the reads.</param>
 internal sealed class FileBatches(int maxThreads, int maxWidth, TimeProvider timeProvider)
 {
-    private static readonly TimeSpan MinSlowRead = TimeSpan.FromMicroseconds(100);
+    private static readonly TimeSpan MinSlowRead = TimeSpan.FromMicroseconds(250);
 
     /// <summary>No further read begins after this time, so that a slow disk holds up no other batch and no sign of life for long.</summary>
     private static readonly TimeSpan MaxBatchTime = TimeSpan.FromMilliseconds(200);

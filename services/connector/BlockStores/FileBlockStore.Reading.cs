@@ -42,20 +42,20 @@ internal sealed partial class FileBlockStore
             first += await ReadBatchAsync(cids, first, onBlock, cancellationToken);
     }
 
-    public async Task<byte[]?[]> ReadHashedAsync(IReadOnlyList<Cid> cids, ReadTurn inTurnAsync, CancellationToken cancellationToken)
+    public async Task<byte[]?[]> ReadHashedAsync(IReadOnlyList<Cid> cids, BlockReading reading, CancellationToken cancellationToken)
     {
         if (!ReadsCheaply)
-            return await _api.ReadHashedAsync(cids, inTurnAsync, cancellationToken);
+            return await _api.ReadHashedAsync(cids, reading, cancellationToken);
         var blocks = new byte[]?[cids.Count];
         var first = 0;
         var hasMissed = false;
         while (first < cids.Count && !hasMissed)
-            await inTurnAsync(ReadNextAsync, cancellationToken);
+            await reading.InTurnAsync(ReadNextAsync, cancellationToken);
         if (!hasMissed)
             return blocks;
         var gap = Array.IndexOf(blocks, null);
         await AwaitCollectorAsync(cids[gap], cancellationToken);
-        (await _api.ReadHashedAsync([.. cids.Skip(gap)], inTurnAsync, cancellationToken)).CopyTo(blocks, gap);
+        (await _api.ReadHashedAsync([.. cids.Skip(gap)], reading, cancellationToken)).CopyTo(blocks, gap);
         return blocks;
 
         async Task ReadNextAsync()
@@ -68,7 +68,7 @@ internal sealed partial class FileBlockStore
         {
             var cid = cids[index];
             var data = cid.Multihash.Code == MultihashCode.Identity ? cid.Multihash.Digest.ToArray()
-                : IsReadHere(cid) ? BlockFile.ReadOwned(_folder.GetPath(cid.Multihash)).Data.Array
+                : IsReadHere(cid) ? BlockFile.ReadOwned(_folder.GetPath(cid.Multihash), reading.Allocate).Data.Array
                 : null;
             if (data is not null && BlockHash.Matches(cid, data) == true)
                 return (blocks[index] = data).Length;

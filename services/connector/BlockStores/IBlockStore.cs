@@ -10,9 +10,6 @@ namespace Cluster.Connector.BlockStores;
 /// <param name="Data">Empty unless it has been read.</param>
 public readonly record struct StoredBlock(int Index, LocalBlockState State, ReadOnlyMemory<byte> Data = default);
 
-/// <summary>Runs one short step of a read when it has its turn.</summary>
-public delegate Task ReadTurn(Func<Task> readAsync, CancellationToken cancellationToken);
-
 /// <summary>
 /// Gives and takes the blocks of the IPFS daemon, through its API or in its files. No read fetches a block. A block on Kubo's denylist
 /// counts as missing, except for hashing. Errors are <see cref="KuboException"/>. Thread-safe.
@@ -32,7 +29,7 @@ public partial interface IBlockStore : IBlockHasher
     /// Returns the bytes of some blocks, with null for one that is missing or not known to match its hash. The blocks after such a one may
     /// be null too, because they are probably elsewhere as well.
     /// </summary>
-    Task<byte[]?[]> ReadHashedAsync(IReadOnlyList<Cid> cids, ReadTurn inTurnAsync, CancellationToken cancellationToken);
+    Task<byte[]?[]> ReadHashedAsync(IReadOnlyList<Cid> cids, BlockReading reading, CancellationToken cancellationToken);
 
     /// <summary>
     /// Passes on those of many blocks that are cheaper to read together, which may be none. They are hashed and have raw CIDs, and each is

@@ -14,23 +14,31 @@ namespace Cluster.Connector.Reading;
 /// </summary>
 public sealed class HashedBlockSource(KuboClient kubo, IBlockStore store, ClusterBlockClient cluster, DownloadTurns turns, ILogger logger)
 {
+    /// <summary>A longer read-ahead hides the round trip to another peer, but only costs memory for the files of this one.</summary>
+    private const int CheapPartsAhead = 16;
+
     private const int BlocksPerRead = 32;
     private const int MaxSmallBytes = 32 << 10;
 
     private static readonly TimeSpan SearchTime = TimeSpan.FromMinutes(1);
 
     /// <summary>Runs the walk of a download, whose local reads take turns with those of other downloads.</summary>
-    public Task WalkAsync(Cid pin, Func<DagReader, Task> walkAsync)
+    public Task WalkAsync(Cid pin, bool isStoredHere, Func<DagReader, Task> walkAsync)
     {
         var download = new DownloadTurns.Download();
-        return cluster.WalkAsync((cids, token) => Read(pin, cids, ReadInTurnAsync, token), walkAsync);
-
-        Task ReadInTurnAsync(Func<Task> readAsync, CancellationToken token) => turns.RunAsync(download, readAsync, token);
+        var reading = new BlockReading { InTurnAsync = (readAsync, token) => turns.RunAsync(download, readAsync, token) };
+        return cluster.WalkAsync((cids, token) => Read(pin, cids, reading, token), reader =>
+        {
+            reader.OnPartWritten = reading.Recycle;
+            if (isStoredHere && store.ReadsCheaply)
+                reader.MaxPartsAhead = CheapPartsAhead;
+            return walkAsync(reader);
+        });
     }
 
     /// <summary>Begins to read some blocks, and returns one task for each.</summary>
     public IReadOnlyList<Task<byte[]>> Read(Cid pin, IReadOnlyList<Cid> cids, CancellationToken cancellationToken) =>
-        Read(pin, cids, static (readAsync, _) => readAsync(), cancellationToken);
+        Read(pin, cids, new BlockReading(), cancellationToken);
 
     /// <summary>Reads a few hundred blocks in their order. Small ones may be exported, which ignores Kubo's denylist.</summary>
     public async IAsyncEnumerable<(Cid Cid, byte[] Data)> ReadManyAsync(
@@ -54,16 +62,16 @@ public sealed class HashedBlockSource(KuboClient kubo, IBlockStore store, Cluste
         }
     }
 
-    private IReadOnlyList<Task<byte[]>> Read(Cid pin, IReadOnlyList<Cid> cids, ReadTurn inTurnAsync, CancellationToken cancellationToken)
+    private IReadOnlyList<Task<byte[]>> Read(Cid pin, IReadOnlyList<Cid> cids, BlockReading reading, CancellationToken cancellationToken)
     {
-        var reads = StartAsync(pin, cids, inTurnAsync, cancellationToken);
+        var reads = StartAsync(pin, cids, reading, cancellationToken);
         return [.. cids.Select(async (_, index) => await (await reads)[index])];
     }
 
     private async Task<Task<byte[]>[]> StartAsync(
-        Cid pin, IReadOnlyList<Cid> cids, ReadTurn inTurnAsync, CancellationToken cancellationToken)
+        Cid pin, IReadOnlyList<Cid> cids, BlockReading reading, CancellationToken cancellationToken)
     {
-        var stored = await store.ReadHashedAsync(cids, inTurnAsync, cancellationToken);
+        var stored = await store.ReadHashedAsync(cids, reading, cancellationToken);
         var reads = Array.ConvertAll(stored, static data => Task.FromResult(data ?? []));
 
         // The block reader also asks this peer, and reports its damage.

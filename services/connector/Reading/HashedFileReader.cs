@@ -19,7 +19,7 @@ public sealed class HashedFileReader(
     public async Task ReadAsync(ReadFileRequest request, Func<ReadOnlyMemory<byte>, Task> onRead, CancellationToken cancellationToken)
     {
         await using var output = new PartStream(onRead, timeProvider);
-        await blocks.WalkAsync(request.Cid.ToCid(), reader => WriteAsync(request, reader, output, cancellationToken));
+        await blocks.WalkAsync(request.Cid.ToCid(), !request.Sharded, reader => WriteAsync(request, reader, output, cancellationToken));
         await output.FlushAsync(cancellationToken);
     }
 

@@ -40,6 +40,7 @@ public sealed class ServiceClients
     private readonly ILogger _logger;
     private readonly Lazy<HolderFinder> _holders;
     private ByteString? _localPeerId;
+    private bool _hasWideDownload;
 
     /// <summary>Creates the clients.</summary>
     public ServiceClients(ServiceChannels channels, IBatchedClusterClient calls, TimeProvider timeProvider, ILogger logger)
@@ -268,8 +269,25 @@ public sealed class ServiceClients
     /// Starts to read a file of the local IPFS daemon. A long read uses the connection whose streams buffer little, because a slow client
     /// fills its buffer. A short one uses the ordinary connection, where it does not queue behind the data of all downloads.
     /// </summary>
-    internal AsyncServerStreamingCall<ReadFileResponse> ReadFile(ReadFileRequest request, CallOptions options) =>
-        (request.Length is > 0 and <= ServiceChannels.BulkWindowBytes ? Files : _bulkFiles).ReadFile(request, options);
+    internal AsyncServerStreamingCall<ReadFileResponse> ReadFile(ReadFileRequest request, CallOptions options)
+    {
+        if (request.Length is > 0 and <= ServiceChannels.BulkWindowBytes)
+            return Files.ReadFile(request, options);
+        if (Interlocked.Exchange(ref _hasWideDownload, true))
+            return _bulkFiles.ReadFile(request, options);
+
+        // One download at a time may use the wider window of the ordinary connection, with which both processes wake far less often.
+        var call = Files.ReadFile(request, options);
+        var hasEnded = false;
+        return new(call.ResponseStream, _ => call.ResponseHeadersAsync, _ => call.GetStatus(), _ => call.GetTrailers(), End, call);
+
+        void End(object state)
+        {
+            call.Dispose();
+            if (!Interlocked.Exchange(ref hasEnded, true))
+                Volatile.Write(ref _hasWideDownload, false);
+        }
+    }
 
     private static CallInvoker WithCaller(Func<ServiceName, CallInvoker> channels, ServiceName service) =>
         channels(service).Intercept(static headers => CurrentCaller.Value is { } caller ? [.. headers, CallerHeader.Create(caller)] : headers);

@@ -12,7 +12,7 @@ public sealed class BulkChannelTests
     [InlineData(0, 7)]
     [InlineData(1 << 20, 7)]
     [InlineData(5000, 1)]
-    public async Task Only_a_long_read_uses_the_connection_whose_streams_buffer_little(long length, byte expected)
+    public async Task Only_a_second_long_read_uses_the_connection_whose_streams_buffer_little(long length, byte expected)
     {
         await using var ordinary = await GrpcTestServer.StartAsync(new FakeFileService { Contents = { ["note"] = [1] } });
         await using var bulk = await GrpcTestServer.StartAsync(new FakeFileService { Contents = { ["note"] = [7] } });
@@ -23,8 +23,15 @@ public sealed class BulkChannelTests
             TimeProvider.System,
             NullLogger.Instance);
 
-        using var read = clients.ReadFile(new() { Path = "note", Length = length }, default);
+        using (clients.ReadFile(new() { Path = "note" }, default))
+            Assert.Equal(expected, await ReadAsync());
 
-        Assert.Equal(expected, Assert.Single(Assert.Single(await read.ResponseStream.ReadAllAsync().ToListAsync()).Data));
+        Assert.Equal(1, await ReadAsync());
+
+        async Task<byte> ReadAsync()
+        {
+            using var read = clients.ReadFile(new() { Path = "note", Length = length }, default);
+            return Assert.Single(Assert.Single(await read.ResponseStream.ReadAllAsync().ToListAsync()).Data);
+        }
     }
 }

@@ -15,6 +15,12 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
 
     private BlockBatchSource? _batches;
 
+    /// <summary>Limits the read-ahead within one file further. Set it before the first walk.</summary>
+    public int MaxPartsAhead { get; set; } = int.MaxValue;
+
+    /// <summary>Receives each block below the first one of a file when its bytes have been written, so that it can be reused.</summary>
+    public Action<byte[]>? OnPartWritten { get; set; }
+
     /// <summary>Returns a reader that requests many blocks together, which suits a source with a long round trip.</summary>
     public static DagReader FromBatches(BlockBatchSource source, int readAhead) =>
         new((cid, cancellationToken) => source([cid], cancellationToken)[0], readAhead) { _batches = source };
@@ -177,7 +183,16 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
     private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadFileAsync(
         FileNode root, long from, long to, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var stack = new BlockStack<(long Start, long Size)>(FetchBatch, readAhead, cancellationToken)
+        if (root.Links.Count + root.Fields.BlockSizes.Count == 0)
+        {
+            // Most files have one block, and need no walk.
+            if (from < Math.Min(to, root.Data.Length))
+                yield return root.Data[(int)from..(int)Math.Min(to, root.Data.Length)];
+            yield break;
+        }
+
+        byte[]? current = null;
+        await using var stack = new BlockStack<(long Start, long Size)>(FetchBatch, Math.Min(readAhead, MaxPartsAhead), cancellationToken)
         {
             GetSize = static range => range.Size,
         };
@@ -188,10 +203,14 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
             if (first < last)
                 yield return node.Data[(int)first..(int)last];
             stack.Push(ListParts(node, start).Where(part => part.Range.Start < to && part.Range.Start + part.Range.Size > from));
+            if (current is not null)
+                OnPartWritten?.Invoke(current);
             if (stack.IsEmpty)
                 yield break;
             var (cid, range, block) = await stack.PopAsync();
-            (node, start) = (ParseFile(cid, block), range.Start);
+            current = block;
+            node = ParseFile(cid, block);
+            start = range.Start;
             if (node.Size != range.Size)
                 throw new InvalidDataException($"block {cid} has another size than the block above it states");
         }

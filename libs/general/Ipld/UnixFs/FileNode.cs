@@ -40,12 +40,19 @@ public sealed class FileNode(UnixFsNode fields, IReadOnlyList<DagPbLink> links)
     /// <summary>The number of hexadecimal digits with which each name in a table of a large directory begins.</summary>
     private int SlotDigits => (BitOperations.Log2((Fields.Fanout ?? DefaultFanout) - 1) / 4) + 1;
 
-    /// <summary>Returns the node of a block; null if it is other data than UnixFS.</summary>
+    /// <summary>Returns the node of a block; null if it is other data than UnixFS. A leaf shares the memory of the block.</summary>
     /// <exception cref="IpldDecodeException">It is malformed.</exception>
     public static FileNode? Parse(Cid cid, byte[] block)
     {
         if (cid.Codec == Multicodec.Raw)
             return new(new UnixFsNode { Type = UnixFsType.Raw, Data = block }, []);
+        if (cid.Codec == Multicodec.DagPb && BlockLinks.HasOnlyData(block))
+        {
+            var cursor = new ProtobufCursor(block);
+            if (cursor.Next())
+                return new(UnixFsNode.DecodeInPlace(block.AsMemory(block.Length - cursor.Bytes.Length)), []);
+        }
+
         return cid.Codec == Multicodec.DagPb && DagPbNode.Decode(block) is { Data: { } data } node
             ? new(UnixFsNode.Decode(data.Span), node.Links)
             : null;

@@ -113,11 +113,16 @@ public sealed record UnixFsNode
 
     /// <summary>Decodes; unknown fields are passed over, as protobuf does.</summary>
     /// <exception cref="IpldDecodeException">The bytes are not the protobuf, or the required type is missing.</exception>
-    public static UnixFsNode Decode(ReadOnlySpan<byte> source)
+    public static UnixFsNode Decode(ReadOnlySpan<byte> source) => Decode(source, owner: null);
+
+    /// <summary>Decodes without copying <see cref="Data"/>, which then refers to the source.</summary>
+    internal static UnixFsNode DecodeInPlace(ReadOnlyMemory<byte> source) => Decode(source.Span, source);
+
+    private static UnixFsNode Decode(ReadOnlySpan<byte> source, ReadOnlyMemory<byte>? owner)
     {
         var reader = BlockProtobuf.Read(source);
         UnixFsType? type = null;
-        byte[]? data = null;
+        ReadOnlyMemory<byte>? data = null;
         ulong? fileSize = null;
         ulong? hashType = null;
         ulong? fanout = null;
@@ -135,7 +140,8 @@ public sealed record UnixFsNode
                     type = number <= (ulong)UnixFsType.HamtShard ? (UnixFsType)number : type;
                     break;
                 case (DataField, ProtobufCursor.BytesType):
-                    data = reader.ReadBytes().ToArray();
+                    var content = reader.ReadBytes();
+                    data = owner?.Slice(reader.Position - content.Length, content.Length) ?? new ReadOnlyMemory<byte>(content.ToArray());
                     break;
                 case (FileSizeField, ProtobufCursor.VarintType):
                     fileSize = reader.ReadVarint();
@@ -172,7 +178,7 @@ public sealed record UnixFsNode
         return new UnixFsNode
         {
             Type = type ?? throw new IpldDecodeException("proto: required field unixfs.v1.pb.Data.Type not set"),
-            Data = data is null ? (ReadOnlyMemory<byte>?)null : new ReadOnlyMemory<byte>(data),
+            Data = data,
             FileSize = fileSize,
             BlockSizes = blockSizes,
             HashType = hashType,

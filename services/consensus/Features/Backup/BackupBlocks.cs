@@ -13,7 +13,7 @@ internal sealed class BackupBlocks(ClusterBlockReader reader, IConsensus consens
     private const int MaxMisses = 3;
     private const int MaxMissLength = 200;
 
-    /// <summary>Sends exactly one result for each wanted block, one message at a time.</summary>
+    /// <summary>Sends exactly one result for each wanted block, one message at a time. It is valid until its task completes.</summary>
     public async Task ReadAsync(
         IReadOnlyList<Api.WantedBlock> blocks, Func<Api.ReadBlocksResponse, Task> sendAsync, CancellationToken cancellationToken)
     {
@@ -24,6 +24,8 @@ internal sealed class BackupBlocks(ClusterBlockReader reader, IConsensus consens
             missing.AddRange(reads.Where(static read => read.Outcome != BlockOutcome.Found));
             if (reads.Where(static read => read.Outcome == BlockOutcome.Found).Select(ToMessage).ToList() is [_, ..] found)
                 await sendAsync(new() { Blocks = { found } });
+            foreach (var read in reads)
+                PooledBytes.Release(read.Data);
         }
 
         if (missing.Count > 0)

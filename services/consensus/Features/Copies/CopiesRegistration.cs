@@ -3,8 +3,10 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Hosting;
 using Cluster.Hosting.Workers;
+using Grpc.Core.Interceptors;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Copies;
@@ -70,7 +72,9 @@ internal static class CopiesRegistration
 
     private static void AddBlockReader(IServiceCollection services)
     {
-        services.AddServiceClient(ServiceName.Connector, static channel => new V1.StoredBlockService.StoredBlockServiceClient(channel));
+        services.AddServiceClient(
+            ServiceName.Connector,
+            static channel => new V1.StoredBlockService.StoredBlockServiceClient(channel.Intercept(new PooledBlocks())));
         services.AddServiceClient(ServiceName.Connector, static channel => new V1.HealingService.HealingServiceClient(channel));
         services.AddServiceClient(ServiceName.Connector, static channel => new Grpc.Health.V1.Health.HealthClient(channel));
         services.AddSingleton<ConnectorLiveness>();

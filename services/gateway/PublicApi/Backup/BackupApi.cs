@@ -3,6 +3,7 @@ using Cluster.Contracts.Api.V1;
 using Cluster.Gateway.Clients;
 using Cluster.Hosting.PublicApi;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Logging;
 using V1 = Cluster.Contracts.V1;
 
@@ -17,7 +18,7 @@ internal sealed class BackupApi(ServiceClients peer, ILogger logger) : BackupSer
     /// <summary>The bytes of the pins that have been received and are still being stored.</summary>
     private const int MaxPendingBytes = 8 << 20;
 
-    private readonly BackupService.BackupServiceClient _backups = new(peer.Consensus);
+    private readonly BackupService.BackupServiceClient _backups = new(peer.Consensus.Intercept(new PooledBlocks()));
     private readonly V1.RestoreService.RestoreServiceClient _restores = new(peer.Consensus);
 
     public ApiService Service => new(BackupService.Descriptor, binder => BackupService.BindService(binder, this));
@@ -27,7 +28,10 @@ internal sealed class BackupApi(ServiceClients peer, ILogger logger) : BackupSer
     {
         await context.GetRequest().BeginUploadAsync();
         await foreach (var part in peer.ReadAsync(_backups.ReadBlocks, request, context.CancellationToken))
+        {
             await responseStream.WriteAsync(part, context.CancellationToken);
+            PooledBlocks.Release(part.Blocks);
+        }
     }
 
     public override async Task<RestoreContentResponse> RestoreContent(

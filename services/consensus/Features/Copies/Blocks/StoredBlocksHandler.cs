@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
 using Cluster.Contracts;
@@ -69,9 +70,19 @@ internal sealed class StoredBlocksHandler(
         await connector.ReadPathsAsync(request, cancellationToken: cancellationToken);
 
     /// <summary>Streams the stored blocks. Only the local peer can ask the IPFS daemon to fetch those that it lacks.</summary>
-    public IAsyncEnumerable<V1.StoredBlocks> HandleAsync(PeerId caller, V1.StoredBlocksRequest request, CancellationToken cancellationToken)
+    public async IAsyncEnumerable<V1.StoredBlocks> HandleAsync(
+        PeerId caller, V1.StoredBlocksRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         request.Fetch &= caller == localPeer;
-        return liveness.ReadAsync(token => connector.ReadStoredBlocks(request, cancellationToken: token), timeProvider, cancellationToken);
+        var messages = liveness.ReadAsync(
+            token => connector.ReadStoredBlocks(request, cancellationToken: token), timeProvider, cancellationToken);
+        await foreach (var message in messages)
+        {
+            yield return message;
+
+            // The message for another peer has been encoded by now. A local backup releases its blocks when it has sent them.
+            if (caller != localPeer)
+                PooledBlocks.Release(message.Blocks);
+        }
     }
 }
