@@ -22,6 +22,7 @@ internal static class FolderCommands
             LifetimeCommands.Create,
             PutCommand.Command,
             Pulling.PullCommand.Command,
+            Pushing.PushCommand.Command,
             new("rm", "Remove files from a stored folder")
             {
                 Description = $"""

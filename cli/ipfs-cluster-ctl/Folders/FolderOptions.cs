@@ -16,6 +16,16 @@ internal static class FolderOptions
 
     public static Option NoClobber { get; } = Option.Boolean("Fail and change nothing if a file would be replaced", "no-clobber", "n");
 
+    /// <summary>The options of a folder's pins, which later changes inherit.</summary>
+    public static Option[] Pin { get; } =
+    [
+        Option.Integer("Fewest copies to accept; -1: all peers, 0: as configured", "replication-min", "rmin"),
+        Option.Integer("Copies to aim for; -1: all peers, 0: as configured", "replication-max", "rmax"),
+        Option.Text("Remove the pin after this time, such as 72h", "expire-in"),
+        Option.Texts("Attach KEY=VALUE to the pin; repeat for more", "metadata"),
+        .. PinOptionArguments.RuleOptions,
+    ];
+
     public static Option[] Change { get; } = [Unpin, Message, Owner, ProfileOption.Option];
 
     public static string GetName(Invocation invocation) => ApiCommand.GetArgument(invocation, "the name of one folder; see \"folder ls\"");

@@ -23,11 +23,7 @@ internal static class LifetimeCommands
         Arguments = "<FOLDER>",
         Options =
         [
-            Option.Integer("Fewest copies to accept; -1: all peers, 0: as configured", "replication-min", "rmin"),
-            Option.Integer("Copies to aim for; -1: all peers, 0: as configured", "replication-max", "rmax"),
-            Option.Text("Remove the folder's pins after this time, such as 72h", "expire-in"),
-            Option.Texts("Attach KEY=VALUE to its pins; repeat for more", "metadata"),
-            .. PinOptionArguments.RuleOptions,
+            .. FolderOptions.Pin,
             Option.Integer("0 (Qm...) or 1 (baf...)", "cid-version"),
             FolderOptions.Owner,
         ],

@@ -76,6 +76,10 @@ public sealed class PushUpload : IBlockSink, IAsyncDisposable
         return _requests.Change!;
     }
 
+    /// <summary>Removes the pieces of earlier runs, which a push that makes no version does not need.</summary>
+    public Task DiscardPiecesAsync(CancellationToken cancellationToken) =>
+        HasPieces ? _requests.DiscardPiecesAsync(cancellationToken) : Task.CompletedTask;
+
     public ValueTask DisposeAsync() => _sink.IsValueCreated ? _sink.Value.DisposeAsync() : ValueTask.CompletedTask;
 
     private static InvalidRequestException Explain(FullUploadException error) => new($"the push cannot go on, because {error.Message}");

@@ -70,8 +70,8 @@ internal sealed class PushProducer(ServiceClients peer, AddParameters parameters
         var (old, root) = await EditAsync(earlier, path, pushed, cancellationToken);
         version.Root = root.ToByteString();
 
-        // Blocks that are sent again unchanged heal their damaged copies.
-        if (root == earlier && _received.Plan.DamagedBase.IsEmpty)
+        // Blocks that are sent again unchanged heal their damaged copies. The plan has a base only if that is sound.
+        if (root == earlier && !_received.Plan.Base.IsEmpty)
             return await _calls.CommitAsync(version, cancellationToken);
 
         // As in any change, a damaged base can supply blocks too, because the holders then hash the whole root.
