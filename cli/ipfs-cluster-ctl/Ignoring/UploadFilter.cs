@@ -22,9 +22,14 @@ internal sealed record UploadFilter
     /// <summary>The user's rules, of which the last one that matches decides.</summary>
     public IReadOnlyList<IgnoreRule> Rules { get; init; } = [];
 
-    /// <summary>Reads the options. As in Kubo, the rules of <c>--ignore</c> come after those of the file.</summary>
+    /// <summary>Reads the options of a command that also has <c>--hidden</c>.</summary>
     /// <exception cref="CommandException">A rule is malformed, or the file cannot be read.</exception>
-    public static UploadFilter FromOptions(Invocation invocation)
+    public static UploadFilter FromOptions(Invocation invocation) =>
+        FromRules(invocation) with { IncludesHidden = invocation.Boolean("hidden") };
+
+    /// <summary>Reads the rules, for a command that includes hidden files. As in Kubo, those of <c>--ignore</c> come last.</summary>
+    /// <exception cref="CommandException">A rule is malformed, or the file cannot be read.</exception>
+    public static UploadFilter FromRules(Invocation invocation)
     {
         var path = invocation.Text("ignore-rules-path");
         var text = path.Length > 0 ? OptionFile.Read("ignore-rules-path", path, static content => TextFileDecoder.Decode(content)) : "";
@@ -34,7 +39,7 @@ internal sealed record UploadFilter
         var lines = text.TrimEnd('\u001A').Split(lineEnds, StringSplitOptions.None);
         var rules = lines.Select((line, index) => Parse(line, $"line {index + 1} of {path}"))
             .Concat(invocation.GetStrings("ignore").Select(static rule => Parse(rule, $"--ignore {rule}")));
-        return new() { IncludesHidden = invocation.Boolean("hidden"), Rules = [.. rules.OfType<IgnoreRule>()] };
+        return new() { IncludesHidden = true, Rules = [.. rules.OfType<IgnoreRule>()] };
     }
 
     /// <summary>Returns whether a name is left out for its dot.</summary>

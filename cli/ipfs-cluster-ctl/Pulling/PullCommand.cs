@@ -133,7 +133,7 @@ internal static class PullCommand
     }
 
     private static CopyOptions ReadOptions(Invocation invocation) =>
-        new() { ReadsAll = invocation.Boolean("checksum"), Filter = UploadFilter.FromOptions(invocation) };
+        new() { ReadsAll = invocation.Boolean("checksum"), Filter = UploadFilter.FromRules(invocation) };
 
     private static string[] Split(string path) => FolderPath.Join(path).Split('/', StringSplitOptions.RemoveEmptyEntries);
 

@@ -56,7 +56,7 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
                 : await ReadForeignChangesAsync(hasPushed: cache is not null, cancellationToken);
             var needsRequest = mustHeal || (options.HasPinOptions && upload is not null);
             if (!scan.Root.IsUnchanged || needsRequest)
-                await BuildAndSendAsync(new(scan, format, upload, foreign, mustHeal, needsRequest), cancellationToken);
+                await BuildAndSendAsync(new(scan, format, upload, foreign, mustHeal, needsRequest, cache), cancellationToken);
             if (upload is not null && !_result.Differs && !mustHeal)
                 await upload.DiscardPiecesAsync(cancellationToken);
             _result.Problems.AddRange(scan.Scanner.Skipped);
@@ -82,14 +82,16 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
             return new() { CidVersion = options.CidVersion ?? 0, HashFunction = MultihashCode.NameOf(MultihashCode.Sha2_256) };
         return (options.CidVersion ?? target.Root.Version) == target.Root.Version
             ? GetFormat(target.Root)
-            : throw new CommandException(string.Empty, $"the folder has CIDs of version {target.Root.Version}, so leave --cid-version out.");
+            : throw new CommandException(string.Empty, $"the folder has CID version {target.Root.Version}, so leave --cid-version out.");
     }
 
     private FileStamp ReadTop()
     {
         var (stamp, error) = FileStamp.Read(options.Directory);
-        return error is null && stamp.Kind == FileKind.Folder ? stamp : throw new CommandException(
-            string.Empty, $"{Path.TrimEndingDirectorySeparator(options.Directory)}: {error?.Text ?? "not a directory"}. Nothing was pushed.");
+        var path = Path.TrimEndingDirectorySeparator(options.Directory);
+        return error is null && stamp.Kind == FileKind.Folder
+            ? stamp
+            : throw new CommandException(string.Empty, $"{path}: {error?.Text ?? "not a directory"}. Nothing was pushed.");
     }
 
     private TreeScan Scan(FileStamp top, TreeCache? cache, bool isCacheStored, CancellationToken cancellationToken)
@@ -190,9 +192,11 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
             _result.Warnings.AddRange(_result.Response.Warnings);
         }
 
+        // Windows does not replace a file that is open.
+        plan.OpenCache?.Dispose();
         writer.Save(tree);
         if (writer.Failure is { } failure)
-            _result.Warnings.Add($"{_cachePath} cannot be written ({failure}), so the next push reads more. Set XDG_CACHE_HOME to move it.");
+            _result.Warnings.Add($"{_cachePath} cannot be written ({failure}), so the next push reads more. XDG_CACHE_HOME moves it.");
     }
 
     /// <summary>Counts the changes, prints them for a dry run, and refuses those that would undo the work of others.</summary>
@@ -232,5 +236,6 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
     private sealed record TreeScan(TreeScanner Scanner, ScannedDirectory Root, TreeCache? Cache, bool IsCacheStored);
 
     private sealed record PushPlan(
-        TreeScan Scan, ImportOptions Format, PushUpload? Upload, ForeignChanges Foreign, bool MustHeal, bool NeedsRequest);
+        TreeScan Scan, ImportOptions Format, PushUpload? Upload, ForeignChanges Foreign, bool MustHeal, bool NeedsRequest,
+        TreeCache? OpenCache);
 }
