@@ -23,6 +23,7 @@ public sealed class BenchmarkTests(ITestOutputHelper output)
         ["growth"] = "bench/growth 1000",
         ["ipfs"] = "bench/ipfs 1 2 100",
         ["large"] = "SHAPES=small bench/large 1000",
+        ["mirror"] = "bench/mirror 300 1",
         ["modest"] = "bench/modest 20 2 5 1",
         ["peers"] = "bench/peers 4 20",
         ["pinning"] = "bench/pinning 200",

@@ -72,7 +72,7 @@ public sealed partial class FolderTests
         Assert.Equal(await HashAsync("expected"), root);
         Assert.Equal("added   b", await RunAsync("folder diff tidy"));
         Assert.Equal("added   b\nremoved in/\nadded   out/\nadded   was/", await RunAsync("folder diff tidy@1 tidy"));
-        Assert.Matches(@"\n2 +\w{16} +pinned .* root +shelves\n", await RunAsync("folder versions tidy"));
+        Assert.Matches(@"\n2 +\w{16} +pinned .* root +\d+ k?B +shelves\n", await RunAsync("folder versions tidy"));
         await ExpectFailureAsync(peers.AdminKey, "folder rm tidy@4/first", "version");
 
         Assert.Equal(first, await RunAsync("folder rollback --to 1 tidy"));
