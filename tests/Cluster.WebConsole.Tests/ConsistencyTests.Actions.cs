@@ -71,7 +71,7 @@ public sealed partial class ConsistencyTests
         await tab.ConfirmAsync("Move here");
         await Expect(tab.EntryNames).ToHaveTextAsync(["renamed"]);
 
-        await Expect(tab.Row("Moved 1 item")).ToBeVisibleAsync();
+        await Expect(tab.Row("newest")).ToContainTextAsync("Version 6");
         await tab.PressAsync("Go back to this", tab.Row("Removed 1 item"));
         await PutAsync("plans", "precious");
         await tab.PressAsync("Go back");
@@ -86,8 +86,8 @@ public sealed partial class ConsistencyTests
     public async Task Add_asks_about_the_name_of_a_folder_and_each_drop_keeps_its_question()
     {
         using var files = new TemporaryFiles();
-        files.Create("album/new.png");
-        await CreateFolderAsync("album", "old.png", "raw/1");
+        files.Create("album/new.txt");
+        await CreateFolderAsync("album", "old.txt", "raw/1");
         await using var tab = await fixture.OpenAsync("/add");
 
         await tab.ChooseFilesAsync("Choose a folder", $"{files.Root}/album");
@@ -100,9 +100,9 @@ public sealed partial class ConsistencyTests
         Assert.Empty(await tab.AuditLooksAsync("taken-name"));
         await tab.PressAsync("Add the files to that folder");
         await tab.PressAsync("View folder");
-        await Expect(tab.EntryNames).ToHaveTextAsync(["raw", "new.png", "old.png"]);
+        await Expect(tab.EntryNames).ToHaveTextAsync(["raw", "new.txt", "old.txt"]);
 
-        await tab.DropAsync(files.Create("old.png", 7));
+        await tab.DropAsync(files.Create("old.txt", 7));
         await tab.SeeAsync("This replaces 1 file");
         await tab.DropAsync(files.Create("raw"));
         await tab.PressAsync("Add and replace");
@@ -110,7 +110,7 @@ public sealed partial class ConsistencyTests
         await Expect(tab.Control("Add")).ToBeDisabledAsync();
         await tab.ConfirmAsync("Cancel");
         await tab.SeeAsync("Added 1 file to album.");
-        Assert.Equal(7, await GetSizeAsync("album", "old.png"));
+        Assert.Equal(7, await GetSizeAsync("album", "old.txt"));
     }
 
     [BrowserFact]
