@@ -23,6 +23,8 @@ public class FuzzTests
             "/ip4/1.2.3.4/tcp/9096/p2p/12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB", "/unix/a/b", "all,pin",
             "12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB", "QmcgpsyWgH8Y8ajJz1Cu72KnS5uo2Aa2LpzU7kinSupNKC", "CAESQHXYot9y",
         }.Select(Utf8)),
+        ["durations with days"] = (DurationTarget.Fuzz, () => new[] { "7d", "1w2d3h", "-1.5d", "15250w", "106751d23h", "7m" }.Select(Utf8)),
+        ["marks"] = (MarkTarget.Fuzz, () => new[] { "bafkqaaa", "bafkqaaa 1700000000", "bafkqaaa 00", "1 bafkqaaa:42 0" }.Select(Utf8)),
         ["configurations"] = (ConfigurationTarget.Fuzz, () => new[] { "crdt", "raft", "badger" }
             .Select(name => $"files/service.{name}.json").Select(file => Utf8(GoldenFiles.Text(file)))),
     };

@@ -50,5 +50,28 @@ public sealed class MarkCodecTests
         }
     }
 
+    [Fact]
+    public void Any_mark_reads_back_and_leaves_the_other_metadata_alone()
+    {
+        var random = new Random(1);
+        var labels = Metadata.From([new("team", "7 0")]);
+        for (var round = 0; round < 2000; round++)
+        {
+            var cid = CidPrefix.V1.Sum(Multicodec.DagPb, BitConverter.GetBytes(round));
+            var number = random.NextInt64(1, 1L << random.Next(1, 56));
+            PinMark[] marks =
+            [
+                new PinMark.Requested(cid), new PinMark.Postponed(cid, number), new PinMark.Metered(cid),
+                new PinMark.Relabeled(cid, round % 2 == 0), new PinMark.UnprovenBase(new(cid, number)),
+            ];
+            var sequence = random.GetItems(marks, 2);
+
+            var written = sequence.Aggregate(labels, MarkCodec.Write);
+
+            Assert.Equal(sequence[^1], MarkCodec.Read(written));
+            Assert.Equal(labels, Metadata.From(MarkCodec.Omit(written)));
+        }
+    }
+
     private static Metadata With(string text) => Metadata.From([new("pinning-service", text)]);
 }

@@ -191,6 +191,51 @@ public sealed class CommitTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("alice")]
+    public async Task A_staged_root_loses_its_expiry_only_in_the_commit_of_its_record(string owner)
+    {
+        var (scope, change) = await StageAsync(owner);
+        var commits = 0;
+        ((FakePeersetConsensus)_peer.Consensus).Committing = _ => commits++;
+
+        await _peer.AwaitCopiesAsync(scope, change, isStaged: true);
+
+        Assert.Equal(1, commits);
+        Assert.False(FindStaged(owner)!.Options.HasExpiry);
+    }
+
+    [Fact]
+    public async Task The_renewal_of_a_users_staged_root_leaves_its_request_alone()
+    {
+        var (scope, _) = await StageAsync("alice");
+        var staged = UserActions.Alice.FindRequest(_peer, 2)!;
+        _peer.Clock.Advance(StagedRoots.RenewalInterval);
+
+        await _peer.Get<StagedRoots>().RenewAsync(scope, TestPeer.Cid(2), TwoCopies, default);
+
+        using var snapshot = _peer.State.CreateSnapshot();
+        Assert.Equal(staged.ExpireAt, snapshot.Requests.FindRequest(staged.Id)!.ExpireAt);
+        Assert.True(FindStaged("alice")!.Options.ExpireAt > staged.ExpireAt);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Without_joins_a_staged_root_has_no_expiry_and_ends_if_its_change_fails(bool fails)
+    {
+        ((FakePeersetConsensus)_peer.Consensus).JoinsClaims = false;
+        var (scope, change) = await StageAsync("");
+        Assert.False(FindStaged("")!.Options.HasExpiry);
+        _peer.Copies.States[TestPeer.Id(1)] = fails ? CopyState.Damaged : CopyState.Good;
+
+        var error = await Record.ExceptionAsync(() => _peer.AwaitCopiesAsync(scope, change, isStaged: true));
+
+        Assert.Equal(fails, error is ClusterException);
+        Assert.Equal(fails, FindStaged("") is null);
+    }
+
+    [Theory]
     [InlineData(false, 0)]
     [InlineData(true, 0)]
     [InlineData(true, 2)]

@@ -57,6 +57,21 @@ public sealed class FolderLimitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_head_that_is_weakened_under_another_name_weakens_no_later_version()
+    {
+        await _folders.AddAsync(Docs, 1, TestPeer.Factors(2, 2));
+        await _folders.ChangeAsync(Docs, 2);
+        var expiry = Model.GoTime.FromDateTimeOffset(_folders.Peer.Clock.GetUtcNow().AddDays(1));
+        var preview = TestPeer.Factors(1, 1) with { Name = "preview", ExpireAt = expiry };
+        await _folders.Peer.Operations.PinAsync(PinScope.All, TestPeer.Request(2, preview), default);
+
+        await _folders.ChangeAsync(Docs, 3);
+
+        var options = _folders.Peer.State.Find(TestPeer.Cid(3))!.Options;
+        Assert.Equal((2, false), (options.Replication.Minimum, options.HasExpiry));
+    }
+
+    [Fact]
     public async Task An_age_counts_by_the_clocks_of_the_majority()
     {
         await CreateAsync(Docs, 2);

@@ -127,6 +127,18 @@ public sealed class FolderPurgeTests : IAsyncLifetime
         Assert.Equal(before, Describe(Docs));
     }
 
+    [Fact]
+    public async Task A_purge_names_the_versions_that_another_folder_still_keeps()
+    {
+        await CreateAsync(Docs);
+        await _folders.AddAsync(Docs with { Name = "copy" }, 4);
+        await _folders.ChangeAsync(Docs with { Name = "copy" }, 2);
+
+        var purged = await _folders.PurgeAsync(Docs, [1, 2]);
+
+        Assert.Equal([$"{TestPeer.Cid(2)}"], purged.StillPinned);
+    }
+
     private async Task CreateAsync(FolderKey folder)
     {
         await _folders.AddAsync(folder, 1);

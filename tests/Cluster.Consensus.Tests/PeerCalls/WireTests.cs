@@ -162,6 +162,14 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
     }
 
     [Fact]
+    public async Task Only_a_trusted_peer_gets_the_sizes_and_links_of_blocks()
+    {
+        var blocks = Parse($"0a 0a08{Cid}");
+        Assert.Equal(Parse("06 0a04 0801 1005"), await server.ExchangeAsync(server.Trusted, "block-facts", blocks));
+        await Assert.ThrowsAnyAsync<IOException>(() => server.ExchangeAsync(server.Untrusted, "block-facts", blocks));
+    }
+
+    [Fact]
     public async Task Only_a_trusted_peer_gets_the_block_list_of_a_base()
     {
         var list = Parse($"0c 0a08{Cid} 1001");
@@ -316,6 +324,7 @@ public sealed class WireTests(WireTests.Server server) : IClassFixture<WireTests
             new V1.StoredBlocks { Blocks = { new Contracts.Api.V1.BlockResult { Index = 1, Data = ByteString.CopyFromUtf8("data") } } },
             new V1.ReadExposureResponse { Search = new() { Providers = { "ipfs" } } },
             new V1.EndGraceResponse { Ended = 1 },
+            new V1.BlockDescriptions { Blocks = { new V1.BlockDescriptions.Types.Block { IsStored = true, Size = 5 } } },
             new V1.BlockList { Cids = { ByteString.CopyFrom(Parse(Cid)) } },
         ];
 

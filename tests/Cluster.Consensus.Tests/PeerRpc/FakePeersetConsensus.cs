@@ -20,6 +20,8 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     /// <summary>The kinds of operations that the members understand. By default one member is of the first release.</summary>
     public IReadOnlySet<StateOperationKind> Kinds { get; set; } = OperationKinds.Current.Assumed;
 
+    public bool JoinsClaims { get; set; } = true;
+
     /// <summary>Thrown by the removal of a peer; with null it succeeds.</summary>
     public Exception? RemovalError { get; set; } =
         new ClusterException(ClusterErrorKind.FailedPrecondition, "crdt consensus component cannot remove peers");
@@ -28,7 +30,7 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     public Func<CancellationToken, Task> BeforeCommit { get; set; } = static _ => Task.CompletedTask;
 
     /// <summary>Receives the operations of each commit.</summary>
-    public Action<IReadOnlyList<StateOperation>>? Committing { get; init; }
+    public Action<IReadOnlyList<StateOperation>>? Committing { get; set; }
 
     /// <summary>Completes when no merge of states is due.</summary>
     public Task StateMerged { get; set; } = Task.CompletedTask;

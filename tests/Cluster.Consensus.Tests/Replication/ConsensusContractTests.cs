@@ -80,6 +80,33 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public async Task A_joining_pin_keeps_an_unseen_claim_once_all_members_know_joins(bool hasOlderMember, bool isOneCommit)
+    {
+        var current = OperationKinds.Current;
+        var older = current with { Understood = [.. current.Understood.Except([StateOperationKind.JoiningPin])] };
+        var peers = await StartAsync(current, hasOlderMember ? older : current);
+        Assert.Equal(!hasOlderMember, await peers[0].SupportsAsync(StateOperationKind.JoiningPin, Timeout));
+        var lasting = TestPeer.Request(1, TestPeer.Factors(2, 2) with { Name = "report" });
+        var staged = TestPeer.Request(1, TestPeer.Factors(1, 1) with { Name = "docs", ExpireAt = GoTime.FromUnix(4_000_000_000) });
+
+        StateOperation[] operations = [StateOperation.Put(lasting), StateOperation.Put(staged) with { Join = ClaimJoin.Borrowing }, Put(9)];
+        foreach (var commit in operations.Chunk(isOneCommit ? 3 : 1))
+            await peers[0].CommitAsync(commit, Timeout);
+
+        var expected = (hasOlderMember ? staged : lasting).Options;
+        foreach (var peer in peers)
+        {
+            await WaitAsync(peer, () => peer.State.Contains(TestPeer.Cid(9)) && peer.State.Totals.Count == 2
+                && peer.State.Find(lasting.Cid)!.Options.Name == expected.Name);
+            var options = peer.State.Find(lasting.Cid)!.Options;
+            Assert.Equal((expected.Replication, expected.HasExpiry), (options.Replication, options.HasExpiry));
+        }
+    }
+
     [Fact]
     public async Task New_labels_reach_all_peers_and_spare_a_claim_that_an_administrator_has_made_since()
     {

@@ -144,7 +144,11 @@ internal static class SimulationProgram
             exitCode = played.Failure is null ? exitCode : 1;
 
             Task<SimCluster> PlayAsync(RunFeature[] all) => RunAsync(
-                folder => new SimCluster(1, folder, trace, settings, all) { BrokenFeature = broken },
+                folder => new SimCluster(1, folder, trace, settings, all)
+                {
+                    BrokenFeature = broken,
+                    ChangesFolders = script is Script.ChangeLosesTurnBeforeStage or Script.ChangeLosesTurnAfterStage,
+                },
                 cluster => new ScriptedScenario(cluster).RunAsync(script));
         }
 

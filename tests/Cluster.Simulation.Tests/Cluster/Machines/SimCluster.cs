@@ -186,6 +186,9 @@ internal sealed class SimCluster : IDisposable
     /// <summary>Whether the new roots that gateways make are versions of folders, and not pieces.</summary>
     public bool ChangesFolders { get; init; }
 
+    /// <summary>Is called with the root and the blocks of each upload that a peer receives.</summary>
+    public Action<ByteString, IReadOnlyList<Contracts.V1.Block>>? Receiving { get; set; }
+
     /// <summary>Whether all faults have ended.</summary>
     public bool IsRecovering { get; set; }
 
@@ -219,6 +222,7 @@ internal sealed class SimCluster : IDisposable
     /// <summary>Returns the content of an upload. A root that is new is that of a piece, which has one leaf and then its root.</summary>
     public Content FindOrAddPiece(ByteString root, IReadOnlyList<Contracts.V1.Block> blocks)
     {
+        Receiving?.Invoke(root, blocks);
         if (_allContents.Find(content => content.Cid == root) is { } known)
             return known;
         if (ChangesFolders)

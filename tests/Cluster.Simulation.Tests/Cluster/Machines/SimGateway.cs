@@ -59,6 +59,9 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     /// <summary>Runs between the last block of an upload and its commit.</summary>
     public Func<Task>? BeforeFinish { get; set; }
 
+    /// <summary>Returns the task after which a request to consensus is sent; null to send it at once.</summary>
+    public Func<object, Task?>? Delay { get; set; }
+
     /// <summary>The base on whose blocks the committed delta relies; null if there is none.</summary>
     public Content? UsedBase { get; private set; }
 
@@ -163,10 +166,18 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
     {
         if (request is CommitRequest { Delta: { Base.IsEmpty: false, HasResentBytes: false } delta } commit)
             UsedBase = delta.Base == commit.Pin.Cid ? UsedBase : _cluster.FindContent(delta.Base);
+        if (Delay?.Invoke(request) is { } delay)
+            return new(SendAfterAsync(delay), Task.FromResult(Metadata.Empty), static () => default, static () => [], static () => { });
         var call = continuation(request, context);
         return request is CommitRequest { Piece: null, Version: null } watched
             ? new(WatchCommitAsync(watched, call.ResponseAsync), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose)
             : call;
+
+        async Task<TOut> SendAfterAsync(Task waiting)
+        {
+            await waiting;
+            return await continuation(request, context);
+        }
     }
 
     private async Task<T> WatchCommitAsync<T>(CommitRequest request, Task<T> commit)

@@ -121,4 +121,9 @@ public enum Script
     BlockOfTwoVersionsStaysRotten,
     OtherPeerHasUpdate,
     OtherPeerLacksUpdate,
+    StagedRootMeetsLastingPin,
+    UploadMeetsStrongerPin,
+    ChangeLosesTurnBeforeStage,
+    ChangeLosesTurnAfterStage,
+    UpdateFitsOnlyAsVersion,
 }

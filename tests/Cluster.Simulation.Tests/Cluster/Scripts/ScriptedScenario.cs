@@ -111,6 +111,11 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.DrainedPeerAcceptsUpload => UploadToDrainedPeerAsync(isDrainLate: false),
             Script.DrainBeginsDuringUpload => UploadToDrainedPeerAsync(isDrainLate: true),
             Script.RaftLogForks => ForkRaftLogAsync(),
+            Script.StagedRootMeetsLastingPin => StageBesideLastingPinAsync(),
+            Script.UploadMeetsStrongerPin => UploadBesideStrongerPinAsync(),
+            Script.ChangeLosesTurnBeforeStage => LoseTurnAsync<V1.CommitRequest>(),
+            Script.ChangeLosesTurnAfterStage => LoseTurnAsync<V1.AwaitCopiesRequest>(),
+            Script.UpdateFitsOnlyAsVersion => UpdateNearQuotaAsync(),
             Script.HandoverMeetsCrash => HandOverAcrossCrashAsync(),
             Script.HandoversBeginAtOnce or Script.HandoversCrossInPartition or Script.PartitionBeginsDuringHandover =>
                 HandOverTwiceAsync(script),
