@@ -55,7 +55,7 @@ function readProcess(pid) {
 
 /** Waits until the holder has ended the work that a command has left, and returns its processor seconds. */
 async function waitForIdle() {
-  for (let before = readSeconds(holder); ; ) {
+  for (let before = readSeconds(holder); ;) {
     await sleep(1000);
     const after = readSeconds(holder);
     if (after - before < 0.025) return after;
@@ -92,7 +92,10 @@ async function rsync() {
 function getPath(file) {
   const depth = Math.max(3, Math.ceil(Math.log(files) / Math.log(FAN_OUT)));
   const digits = [...file.toString(FAN_OUT).padStart(depth, '0')];
-  return `${work}/source/${digits.slice(0, -1).map((digit) => `directory-${digit}/`).join('')}file-${file}.dat`;
+  return `${work}/source/${digits
+    .slice(0, -1)
+    .map((digit) => `directory-${digit}/`)
+    .join('')}file-${file}.dat`;
 }
 
 function createTree() {
@@ -117,7 +120,8 @@ function report(name, runs, field, unit, label, baselines, aim) {
   const value = get(runs, field);
   const baseline = get(baselines, field);
   const ratio = `${(value / baseline).toPrecision(2)} of ${label} (${baseline.toFixed(2)} ${unit})${aim ? `, aim ${aim}` : ''}`;
-  const parts = field === 'seconds' ? `; holder ${get(runs, 'holderSeconds').toFixed(2)} s, client ${get(runs, 'megabytes').toFixed(0)} MB` : '';
+  const parts =
+    field === 'seconds' ? `; holder ${get(runs, 'holderSeconds').toFixed(2)} s, client ${get(runs, 'megabytes').toFixed(0)} MB` : '';
   console.log(`${name.padEnd(32)} ${value.toFixed(2).padStart(9)} ${unit.padEnd(2)}  ${ratio}${parts}`);
 }
 

@@ -153,7 +153,9 @@ async function callBackups(call) {
 }
 
 async function callEvents(call) {
-  const receiver = createServer((_, response) => response.end()).listen(0, '127.0.0.1').unref();
+  const receiver = createServer((_, response) => response.end())
+    .listen(0, '127.0.0.1')
+    .unref();
   await once(receiver, 'listening');
   await call('WatchEvents', {}, { endless: true });
   await call('ListEvents');
