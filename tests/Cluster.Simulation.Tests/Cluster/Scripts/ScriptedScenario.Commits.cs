@@ -1,3 +1,4 @@
+using Cluster.Consensus;
 using Cluster.Consensus.Folders;
 using Cluster.Consensus.Pinning;
 using Cluster.Contracts;
