@@ -17,10 +17,9 @@ internal sealed partial class LinuxBlockDisk(string root) : IBlockDisk
     // O_CLOEXEC | O_EXCL | O_CREAT | O_WRONLY
     private const int CreateNew = 0x80000 | 0x80 | 0x40 | 0x1;
 
-    // The modes that Kubo uses. It runs as the same user.
-    private const UnixFileMode FileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode DirectoryMode = FileMode | UnixFileMode.UserExecute
-        | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
+    // An import of Kubo uses these modes, less the umask. It runs as the same user.
+    private const UnixFileMode FileMode = (UnixFileMode)0b110_110_110;
+    private const UnixFileMode DirectoryMode = (UnixFileMode)0b111_101_101;
 
     private const int MaxConcurrentSyncs = 8;
 

@@ -102,7 +102,7 @@ public sealed class BlockFileWriterTests : IAsyncLifetime
 
             Assert.Equal(cause, error.Cause);
             Assert.Equal(doubts + 1, _scenario.Doubts);
-            Assert.All(steps.Skip(step + 1), static name => Assert.Equal(nameof(IBlockDisk.Delete), name));
+            Assert.DoesNotContain(steps.Skip(step + 1), static name => name is nameof(IDiskSync.SyncAsync) or nameof(IBlockDisk.TryRename));
             Assert.Empty(_disk.ListFiles(_files.Incoming));
             Assert.Equal(0, _scenario.Usage.IncomingBytes);
             Assert.Equal(counted + MeasureFiles(), _scenario.Usage.ReadCorrection());

@@ -139,14 +139,15 @@ public sealed class WritingTests
     [KuboFact]
     public async Task The_permit_ends_with_the_run_of_Kubo()
     {
-        await using var fixture = await WritingFixture.StartAsync();
+        var cachedKeys = 0;
+        await using var fixture = await WritingFixture.StartAsync(configure: json => json["Datastore"]!["BlockKeyCacheSize"] = cachedKeys);
         Assert.Null(await fixture.Permit.FindObstacleAsync(default));
         var probed = fixture.Peer.Trash.Usage.ReadCorrection();
         Assert.Null(await fixture.Permit.FindObstacleAsync(default));
         Assert.Equal(probed, fixture.Peer.Trash.Usage.ReadCorrection());
         await using var writer = await fixture.Store.OpenWriterAsync(default);
 
-        await fixture.Peer.CallAsync("config?arg=Datastore.BlockKeyCacheSize&arg=1000&json=true");
+        cachedKeys = 1000;
         await fixture.Peer.Daemon.KillAsync();
         await fixture.Peer.Daemon.RestartAsync();
 
@@ -207,10 +208,11 @@ public sealed class WritingTests
         var upload = new ForwardedUpload(connector.Client, TimeProvider.System);
         KuboBlock[] leaves = [.. Enumerable.Range(0, 100).Select(static number => CreateLeaf(number % 10 == 0 ? 300_000 : 3000))];
         KuboBlock[] blocks = [.. leaves, CreateNode([.. leaves.Select(static block => block.Cid)])];
+        var pins = await fixture.Peer.Client.ListPinsAsync("recursive").CountAsync();
 
         await Assert.ThrowsAsync<InvalidDataException>(() => SendAsync(BreakAsync()));
         await fixture.WaitForRequestsAsync("dag/import", 0);
-        Assert.Empty(await fixture.Peer.Client.ListPinsAsync("recursive").ToListAsync());
+        Assert.Equal(pins, await fixture.Peer.Client.ListPinsAsync("recursive").CountAsync());
         var forged = await Assert.ThrowsAsync<RpcException>(() => SendAsync(ForgeAsync()));
         Assert.Contains("match", forged.Status.Detail);
 
