@@ -16,6 +16,15 @@ internal sealed class UnchangedFileStream(FileStream file, Func<Exception> creat
     private long _read;
     private long _checked;
 
+    /// <summary>Reads in the caller's thread. Handing each read to another thread costs more than reading a small file.</summary>
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var read = _file.Read(buffer.Span);
+        OnRead(buffer.Span[..read]);
+        return new(read);
+    }
+
     protected override void OnRead(ReadOnlySpan<byte> data)
     {
         _read += data.Length;

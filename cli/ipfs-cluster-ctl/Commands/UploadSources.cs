@@ -196,7 +196,7 @@ internal sealed class UploadSources
             var content = new FileStream(file.Path, new FileStreamOptions
             {
                 Mode = FileMode.Open, Access = FileAccess.Read, Share = FileShare.ReadWrite | FileShare.Delete,
-                Options = FileOptions.Asynchronous | FileOptions.SequentialScan, BufferSize = 0,
+                Options = FileOptions.SequentialScan, BufferSize = 0,
             });
             const string Changed = "has changed while it was read, so nothing was pinned. Stop the program that writes it, or add a copy.";
             return content.CanSeek ? new UnchangedFileStream(content, () => Failure = new(string.Empty, $"{file.Path} {Changed}")) : content;

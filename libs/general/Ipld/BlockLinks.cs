@@ -14,7 +14,7 @@ public static class BlockLinks
             {
                 Multicodec.Raw => [],
                 Multicodec.DagPb when HasOnlyData(data) => [],
-                Multicodec.DagPb => [.. DagPbNode.Decode(data).Links.Select(static link => link.Cid)],
+                Multicodec.DagPb => [.. DagPbNode.DecodeLinks(data).Select(static link => link.Cid)],
                 Multicodec.DagCbor => DagCbor.Links(data),
                 _ => null,
             };

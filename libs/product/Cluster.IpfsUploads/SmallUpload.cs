@@ -78,7 +78,7 @@ internal sealed class SmallUpload
             return block.Cid.Codec switch
             {
                 Multicodec.Raw => [],
-                Multicodec.DagPb => DagPbNode.Decode(block.Data.Span).Links,
+                Multicodec.DagPb => DagPbNode.DecodeLinks(block.Data.Span),
                 _ => null,
             };
         }

@@ -21,6 +21,12 @@ internal sealed partial class LinuxBlockDisk(string root) : IBlockDisk
     private const UnixFileMode FileMode = (UnixFileMode)0b110_110_110;
     private const UnixFileMode DirectoryMode = (UnixFileMode)0b111_101_101;
 
+    // SYNC_FILE_RANGE_WRITE
+    private const uint BeginWriting = 2;
+
+    // Smaller files are cheaper to write together, at their sync.
+    private const int MinEarlyBytes = 128 << 10;
+
     private const int MaxConcurrentSyncs = 8;
 
     private readonly DiskThreads _threads = new(maxThreads: 2 * MaxConcurrentSyncs);
@@ -63,8 +69,12 @@ internal sealed partial class LinuxBlockDisk(string root) : IBlockDisk
         var descriptor = Check(Open(path, CreateNew, FileMode), "create", path);
         try
         {
-            while (!data.IsEmpty)
-                data = data[CheckProgress((int)WriteSome(descriptor, data, data.Length), "write", path)..];
+            for (var rest = data; !rest.IsEmpty;)
+                rest = rest[CheckProgress((int)WriteSome(descriptor, rest, rest.Length), "write", path)..];
+
+            // The disk then works while further blocks arrive. This is only a hint, and the sync reports what fails.
+            if (data.Length >= MinEarlyBytes)
+                _ = SyncRange(descriptor, 0, 0, BeginWriting);
         }
         catch (IOException)
         {
@@ -147,6 +157,10 @@ internal sealed partial class LinuxBlockDisk(string root) : IBlockDisk
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int SyncFile(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int SyncRange(int descriptor, long offset, long length, uint flags);
 
     [LibraryImport("libc", EntryPoint = "syncfs", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

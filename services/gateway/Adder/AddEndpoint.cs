@@ -74,12 +74,16 @@ internal sealed class AddEndpoint(ServiceClients peer, ILogger logger)
         {
             try
             {
-                using var reader = new MultipartReader(exchange.Body.AsStream(leaveOpen: true), boundary);
+                using var reader = new MultipartReader(exchange.Body.AsStream(leaveOpen: true), boundary)
+                {
+                    BeforeRead = response.FlushAsync,
+                };
                 using WholeDagCheck? check = parameters.MustBeWhole ? new(producer) : null;
                 ImportOptions options = Options(parameters) with { OnSectionBytes = exchange.ReserveMessage };
                 var importer = new Importer(options, (IBlockSink?)check ?? producer, new Outputs(producer, response));
                 producer.Roots = importer.Roots;
                 await importer.RunAsync(PartsAsync(reader, parameters.KeepsAttributes, cancellationToken), cancellationToken);
+                await response.FlushAsync(cancellationToken);
                 check?.ThrowIfIncomplete(importer.Roots);
                 await producer.FinishAsync(cancellationToken);
                 response.HasSingleCopy = producer.Session.HasSingleCopy;

@@ -40,6 +40,9 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
 
     public abstract ValueTask WriteAsync(AddedOutput added, CancellationToken cancellationToken);
 
+    /// <summary>Sends the objects that are held back. Call it before a wait, because a client may send no more until it has them.</summary>
+    public virtual ValueTask FlushAsync(CancellationToken cancellationToken) => ValueTask.CompletedTask;
+
     /// <summary>Completes the response, with an error if there is one.</summary>
     public abstract ValueTask EndAsync(ApiError? error);
 
@@ -55,7 +58,7 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
             yield return new(ExistingPins.Header, value);
     }
 
-    /// <summary>Streams one object per line. An error is sent in the trailer.</summary>
+    /// <summary>Streams one object per line. Files that arrive together share a write. An error is sent in the trailer.</summary>
     private sealed class Streamed(RequestContext exchange, AddedOutputWriter write) : AddResponse(exchange, write)
     {
         private readonly ChunkedResponseBody _body = exchange.PrepareStream();
@@ -72,8 +75,10 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
         {
             Write(_body.Buffer, added);
             _body.Buffer.Append((byte)'\n');
-            return _body.FlushAsync(cancellationToken);
+            return _body.ShouldFlush ? _body.FlushAsync(cancellationToken) : ValueTask.CompletedTask;
         }
+
+        public override ValueTask FlushAsync(CancellationToken cancellationToken) => _body.FlushAsync(cancellationToken);
 
         public override async ValueTask EndAsync(ApiError? error)
         {

@@ -66,6 +66,9 @@ public sealed class MultipartReader : IDisposable
         _delimiter = Encoding.UTF8.GetBytes($"\r\n--{boundary}");
     }
 
+    /// <summary>Called whenever the reader has used up what it had received, and before it reads the body again.</summary>
+    public Func<CancellationToken, ValueTask>? BeforeRead { get; init; }
+
     /// <summary>Finds the boundary in a Content-Type header.</summary>
     /// <param name="contentType">The header; may be missing.</param>
     /// <param name="boundary">The boundary.</param>
@@ -111,6 +114,12 @@ public sealed class MultipartReader : IDisposable
 
     private ReadOnlySpan<byte> Pending => _buffer.AsSpan(_start, _end - _start);
 
+    private async ValueTask<int> ReadSourceAsync(Memory<byte> target, CancellationToken cancellationToken)
+    {
+        if (BeforeRead is not null) await BeforeRead(cancellationToken);
+        return await _source.ReadAsync(target, cancellationToken);
+    }
+
     private async ValueTask<bool> FillAsync(CancellationToken cancellationToken)
     {
         if (_ended) return false;
@@ -121,7 +130,7 @@ public sealed class MultipartReader : IDisposable
             _start = 0;
         }
 
-        int read = await _source.ReadAsync(_buffer.AsMemory(_end), cancellationToken);
+        int read = await ReadSourceAsync(_buffer.AsMemory(_end), cancellationToken);
         _ended = read == 0;
         _end += read;
         return !_ended;
@@ -249,7 +258,7 @@ public sealed class MultipartReader : IDisposable
         {
             if (owner._ended) return 0;
             Memory<byte> target = destination[..Math.Min(destination.Length, owner._buffer.Length)];
-            int read = await owner._source.ReadAsync(target, cancellationToken);
+            int read = await owner.ReadSourceAsync(target, cancellationToken);
             owner._ended = read == 0;
             int content = FindContentEnd(target.Span[..read], owner._delimiter);
             target.Span[content..read].CopyTo(owner._buffer);
