@@ -117,7 +117,10 @@ internal sealed partial class FileBlockStore
     private async Task AwaitCollectorAsync(Cid cid, CancellationToken cancellationToken)
     {
         var began = _timeProvider.GetTimestamp();
-        while (IsReadHere(cid) && File.Exists(_folder.GetTrashPath(cid.Multihash)) && _timeProvider.GetElapsedTime(began) < MaxTrashTime)
+        while (IsReadHere(cid) && IsOnlyInTrash(cid.Multihash) && _timeProvider.GetElapsedTime(began) < MaxTrashTime)
             await Task.Delay(TrashPollInterval, _timeProvider, cancellationToken);
+
+        // The collector itself reads blocks that Kubo has written anew while their old files are in the trash.
+        bool IsOnlyInTrash(Multihash hash) => File.Exists(_folder.GetTrashPath(hash)) && !File.Exists(_folder.GetPath(hash));
     }
 }
