@@ -46,14 +46,15 @@ internal static class PublishedPrograms
     }
 
     /// <summary>Runs a program to its end, at most ten minutes: one may have to download.</summary>
-    public static async Task<(int ExitCode, string Output)> RunAsync(string program, IEnumerable<string> arguments, string? folder = null)
+    public static async Task<(int ExitCode, string Output)> RunAsync(
+        string program, IEnumerable<string> arguments, string? folder = null, IReadOnlyDictionary<string, string>? variables = null)
     {
         var text = new StringBuilder();
         void Take(string line)
         {
             lock (text) text.AppendLine(line);
         }
-        using var process = Start(program, arguments, Take, Take, folder);
+        using var process = Start(program, arguments, Take, Take, folder, variables);
         process.StandardInput.Close();
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(10));
         try

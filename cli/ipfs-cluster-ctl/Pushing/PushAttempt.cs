@@ -32,6 +32,12 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
     /// <summary>Whether an earlier attempt has left out blocks that the peer did not find, so that it must list them.</summary>
     public bool NeedsList { get; init; }
 
+    /// <summary>Whether an earlier attempt has failed to heal the folder with the blocks that a holder had named.</summary>
+    public bool SendsAllIfDamaged { get; init; }
+
+    /// <summary>Whether the attempt has found the folder damaged.</summary>
+    public bool HasMetDamage { get; private set; }
+
     /// <summary>Whether the cluster keeps pieces of this push.</summary>
     public bool HasPieces { get; private set; }
 
@@ -131,6 +137,7 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
             Source = _source,
             Base = target.Root,
             KnowsBase = scan.IsCacheStored && !isListCheap,
+            UsesDamagedBase = !SendsAllIfDamaged,
 
             // It only sets the size of the pieces, and all files may turn out to be needed.
             ContentBytes = scanner.TotalBytes,
@@ -140,7 +147,7 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
         return new(context.Client, delta, context.Clock);
     }
 
-    /// <summary>Returns whether all files must be sent, because the folder's copies cannot be relied on.</summary>
+    /// <summary>Returns whether all files must be read, because the folder's copies cannot be relied on.</summary>
     private async Task<bool> ListAsync(PushUpload upload, CancellationToken cancellationToken)
     {
         await upload.ListAsync(cancellationToken);
@@ -148,8 +155,10 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
             return false;
         if (!upload.IsBaseDamaged && !options.IsForced)
             throw new NoGoodCopyException(target.Root);
-        var state = upload.IsBaseDamaged ? "a copy of the folder was damaged" : "the folder had no good copy";
-        _result.Warnings.Add($"{state}, so all files were sent again.");
+        HasMetDamage = upload.IsBaseDamaged;
+        _result.Warnings.Add(HasMetDamage
+            ? "a copy of the folder was damaged, so all files were read, and what was lost has been sent again."
+            : "the folder had no good copy, so all files were sent again.");
         return true;
     }
 

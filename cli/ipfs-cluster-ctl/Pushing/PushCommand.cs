@@ -67,10 +67,11 @@ internal static class PushCommand
         Invocation invocation, CtlContext context, PushOptions options, CancellationToken cancellationToken)
     {
         var needsList = false;
+        var sendsAll = false;
         for (var attempts = 1; ; attempts++)
         {
             var target = await PushTarget.ResolveAsync(context.Client, invocation.Argument(1), options.Owner, cancellationToken);
-            var attempt = new PushAttempt(invocation, context, options, target) { NeedsList = needsList };
+            var attempt = new PushAttempt(invocation, context, options, target) { NeedsList = needsList, SendsAllIfDamaged = sendsAll };
             try
             {
                 return await attempt.RunAsync(cancellationToken);
@@ -78,6 +79,7 @@ internal static class PushCommand
             catch (Exception error) when (attempts < MaxAttempts && MayPassAfresh(error))
             {
                 needsList |= error.GetCause() == ErrorCause.BlocksMissing;
+                sendsAll |= attempt.HasMetDamage && error.GetCause() is ErrorCause.BlocksMissing or ErrorCause.CopyNotHealed;
             }
             catch (Exception error) when (error is ClusterApiException or OperationCanceledException or InvalidRequestException)
             {

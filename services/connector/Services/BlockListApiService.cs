@@ -18,7 +18,11 @@ public sealed class BlockListApiService(KuboClient kubo, IBlockStore store, Bloc
         {
             using var lister = new BlockLister(kubo, store, table);
             await foreach (var page in lister.ListAsync(request.Root.ToCid(), request.LinksOnlyLeaves, ended))
-                await responseStream.WriteAsync(new() { Cids = { page.Select(static cid => cid.ToByteString()) } }, ended);
+            {
+                var listed = page.Where(cid => !request.OnlySound || table.FindRow(cid)?.Own is not null);
+                await responseStream.WriteAsync(new() { Cids = { listed.Select(static cid => cid.ToByteString()) } }, ended);
+            }
+
             return true;
         });
 

@@ -10,6 +10,10 @@ public sealed class BalancedCluster : SharedCluster
 {
     public int Port => Cluster.ProxyPort;
 
+    /// <summary>Keeps the caches of the commands out of the home directory.</summary>
+    public IReadOnlyDictionary<string, string> Variables =>
+        new Dictionary<string, string> { ["XDG_CACHE_HOME"] = Path.Join(Folder, "cache") };
+
     protected override ClusterBuilder Builder =>
         ClusterBuilder.Peers(3).WithKeys().WithProxy().With(json => json["replicas"]!["unpin_grace"] = "0s");
 
@@ -45,7 +49,7 @@ public sealed class BalancedCluster : SharedCluster
         ["--host", $"http://127.0.0.1:{port ?? Port}", "--key", key, .. command.Split(' ', StringSplitOptions.RemoveEmptyEntries)];
 
     public Task<(int ExitCode, string Output)> TryRunAsync(string key, string command, int? port = null) =>
-        PublishedPrograms.RunAsync(PublishedPrograms.Ctl, GetArguments(key, command, port), Folder);
+        PublishedPrograms.RunAsync(PublishedPrograms.Ctl, GetArguments(key, command, port), Folder, Variables);
 
     public async Task<string> RunAsync(string key, string command, int? port = null)
     {
@@ -63,7 +67,8 @@ public sealed class BalancedCluster : SharedCluster
         {
             IsClientGone = () => started.Task is { IsCompleted: true, Result.HasExited: true },
         };
-        using var client = PublishedPrograms.Start(PublishedPrograms.Ctl, GetArguments(key, command, proxy.Port), Take, Take, Folder);
+        var arguments = GetArguments(key, command, proxy.Port);
+        using var client = PublishedPrograms.Start(PublishedPrograms.Ctl, arguments, Take, Take, Folder, Variables);
         started.SetResult(client);
         await client.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(10));
         Assert.True(proxy.Action is not null, $"the upload had no step {step}: {string.Join('\n', lines)}");

@@ -74,7 +74,7 @@ internal sealed class StepProxy : IAsyncDisposable
         var buffer = new byte[BufferBytes];
         var count = await client.GetStream().ReadAsync(buffer, _stopping.Token);
         var line = Encoding.ASCII.GetString(buffer, 0, count).Split('\r')[0];
-        var isRoot = line.Contains("format=delta");
+        var isRoot = line.Contains("format=delta") || line.Contains("format=push");
         await ReachAsync(UploadStep.BeforeList, line.Contains("ListKnownBlocks"));
         await ReachAsync(UploadStep.BeforeRoot, isRoot);
         if (IsClientGone())

@@ -39,6 +39,9 @@ public sealed record DeltaOptions
     /// <summary>Whether the client knows the blocks of the base, so that they need not be listed.</summary>
     public bool KnowsBase { get; init; }
 
+    /// <summary>Whether the sound blocks of a damaged base are left out too. Only a push can do that.</summary>
+    public bool UsesDamagedBase { get; init; }
+
     /// <summary>Whether the root becomes a part of the folder that <see cref="Parameters"/> name.</summary>
     public bool IsPush { get; init; }
 

@@ -124,6 +124,7 @@ internal sealed class DeltaRequests(ClusterClient client, DeltaOptions options, 
         Run = _run,
         TrustBase = options.TrustsBase,
         NamesBaseOnly = options.KnowsBase,
+        ListsDamagedBase = options.UsesDamagedBase,
         Owner = options.Parameters.Get("owner"),
     };
 

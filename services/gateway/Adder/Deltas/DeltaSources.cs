@@ -75,12 +75,14 @@ internal sealed class DeltaSources(ServiceClients peer, ILogger logger)
     }
 
     /// <summary>Lists the blocks of a base or a piece. If no holder can, the list ends early, and the rest must be sent.</summary>
-    public async IAsyncEnumerable<Cid[]> ListAsync(
-        ByteString source, bool isPiece, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public IAsyncEnumerable<Cid[]> ListAsync(ByteString source, bool isPiece, CancellationToken cancellationToken) =>
+        ListAsync(new BlockListRequest { Root = source, LinksOnlyLeaves = isPiece }, cancellationToken);
+
+    /// <inheritdoc cref="ListAsync(ByteString, bool, CancellationToken)"/>
+    public async IAsyncEnumerable<Cid[]> ListAsync(BlockListRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var request = new BlockListRequest { Root = source, LinksOnlyLeaves = isPiece };
         await using var pages = peer.ReadAsync(_deltas.ListHeldBlocks, request, cancellationToken).GetAsyncEnumerator(cancellationToken);
-        while (await MoveNextAsync(pages, source.ToCid()))
+        while (await MoveNextAsync(pages, request.Root.ToCid()))
             yield return [.. pages.Current.Cids.Select(static cid => cid.ToCid())];
     }
 

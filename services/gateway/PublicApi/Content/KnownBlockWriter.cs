@@ -23,7 +23,7 @@ internal sealed class KnownBlockWriter(DeltaSources sources)
 
         // A client that names this base has its upload hashed, which matters because the new content may share the damaged block.
         if (!plan.DamagedBase.IsEmpty)
-            await output.WriteAsync(new() { Base = ApiFields.FormatCid(plan.DamagedBase), Damaged = true }, cancellationToken);
+            await WriteDamagedAsync(plan.DamagedBase, request.ListsDamagedBase, output, cancellationToken);
         if (request.NamesBaseOnly && !plan.Base.IsEmpty)
         {
             await output.WriteAsync(new() { Base = ApiFields.FormatCid(plan.Base) }, cancellationToken);
@@ -35,6 +35,18 @@ internal sealed class KnownBlockWriter(DeltaSources sources)
             var message = new KnownBlocks { Base = source == plan.Base ? ApiFields.FormatCid(source) : "", Fingerprints = Encode(blocks) };
             await output.WriteAsync(message, cancellationToken);
         }
+    }
+
+    private async Task WriteDamagedAsync(
+        ByteString root, bool listsBlocks, IServerStreamWriter<KnownBlocks> output, CancellationToken cancellationToken)
+    {
+        var named = new KnownBlocks { Base = ApiFields.FormatCid(root), Damaged = true };
+        await output.WriteAsync(named, cancellationToken);
+        if (!listsBlocks)
+            return;
+        var request = new Contracts.V1.BlockListRequest { Root = root, OnlySound = true };
+        await foreach (var blocks in sources.ListAsync(request, cancellationToken))
+            await output.WriteAsync(new(named) { Fingerprints = Encode(blocks) }, cancellationToken);
     }
 
     private async IAsyncEnumerable<(ByteString Source, Cid[] Blocks)> ListAsync(

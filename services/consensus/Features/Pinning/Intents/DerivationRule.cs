@@ -69,8 +69,8 @@ internal sealed class DerivationRule(
     /// <summary>The base is a version, which stays until the change is recorded, so no request has to keep it.</summary>
     private Derivation DeriveUsersChange(IntentSources sources, long bytes)
     {
-        // The sizes in links can be forged, so a linked pin counts whole. No version costs more than its own measured size.
-        var charge = Share(sources, bytes + sources.Links.Select(getCharge).Sum(static linked => linked.WholeBytes));
+        // The sizes in links can be forged, so all of a linked pin counts. No version costs more than its own measured size.
+        var charge = Share(sources, bytes + sources.Links.Sum(linked => GetBytesBeyond(linked, sources.Base)));
         if (sources is { IsMerge: true, Links: [var other] } && charge.Lineage is not null)
         {
             var lineage = SharedCharge.AddCommonAncestors(charge.Lineage, sources.Base, other, bytes, getCharge);
@@ -86,6 +86,14 @@ internal sealed class DerivationRule(
         // All that the root links is paid for, so no holder has to count the bytes while it pins. Its table of blocks gives the size.
         var mayUpdate = sources.IsBaseSound && findPin(intent.Root.Cid) is null;
         return new() { Charge = charge, UploadedBytes = bytes, PinUpdate = mayUpdate ? sources.Base : default };
+    }
+
+    /// <summary>Returns the most that a content has beyond another. An upload for a folder is a delta of its newest version.</summary>
+    private long GetBytesBeyond(Cid content, Cid other)
+    {
+        var charge = getCharge(content);
+        var bounds = (charge.Lineage?.Ancestors ?? []).Where(each => each.Cid == other).Select(static each => each.AddedBytes);
+        return bounds.Append(charge.WholeBytes).Min();
     }
 
     /// <summary>An owner's upload has its charge already. An administrator's has none, but its pin names the base.</summary>

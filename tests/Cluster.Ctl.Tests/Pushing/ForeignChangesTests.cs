@@ -1,0 +1,48 @@
+using Cluster.Contracts.Api.V1;
+using Cluster.Ctl.Pushing;
+
+namespace Cluster.Ctl.Tests.Pushing;
+
+public sealed class ForeignChangesTests
+{
+    /// <summary>A history lists its versions from the newest on, each as its source, a colon and its path.</summary>
+    [Theory]
+    [InlineData(":a/f me:", "a/f", true)]
+    [InlineData(":a/f me:", "a", true)]
+    [InlineData(":a me:", "a/f", true)]
+    [InlineData(": me:", "a/f", true)]
+    [InlineData(":a/f me:", "a/g", false)]
+    [InlineData(":a/f me:", "a/ff", false)]
+    [InlineData("me:b :a/f me:", "a/f", false)]
+    [InlineData("other:a/f me:", "a/f", true)]
+    [InlineData("other:a/f other:", "a/f", false)]
+    [InlineData(":a/f other:", "a/f", true)]
+    [InlineData(":a/f :", "a/f", false)]
+    public void Only_a_change_since_the_last_push_can_be_undone(string history, string path, bool isUndone)
+    {
+        var changes = ForeignChanges.FromHistory(Parse(history), "me", "", hasPushed: false);
+        Assert.Equal(isUndone, changes.FindUndone(path, DifferenceKind.Removed) is not null);
+    }
+
+    [Fact]
+    public void A_rollback_to_the_last_push_is_no_foreign_change()
+    {
+        var versions = Parse(": :a/f me:");
+        versions[0].Cid = versions[2].Cid;
+        Assert.Null(ForeignChanges.FromHistory(versions, "me", "", hasPushed: true).FindUndone("a/f", DifferenceKind.Changed));
+    }
+
+    [Fact]
+    public void After_a_push_that_left_no_record_only_additions_are_allowed()
+    {
+        var changes = ForeignChanges.FromHistory(Parse(":a/f :"), "me", "", hasPushed: true);
+        Assert.Null(changes.FindUndone("b", DifferenceKind.Added));
+        Assert.NotNull(changes.FindUndone("a/f", DifferenceKind.Removed));
+    }
+
+    private static List<FolderVersion> Parse(string history) =>
+    [
+        .. history.Split(' ').Select(static text => text.Split(':')).Select(static (fields, index) =>
+            new FolderVersion { Number = 100 - index, Cid = $"{index}", PushSource = fields[0], Paths = { fields[1] } }),
+    ];
+}
