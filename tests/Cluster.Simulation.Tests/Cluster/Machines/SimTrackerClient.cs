@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Consensus;
 using Cluster.Consensus.Clients;
 using Cluster.Contracts;
@@ -25,11 +26,28 @@ internal sealed class SimTrackerClient(CallInvoker channel) : IPinTracker
         }
     }
 
-    // No simulated user lists statuses or calls "recover".
-    public ValueTask<PinInfo> RecoverAsync(Cid cid, ulong atLeastSequence, CancellationToken cancellationToken) =>
-        throw new NotSupportedException();
+    public async IAsyncEnumerable<PinInfoPage> StatusAllAsync(
+        int statusMask, ulong atLeastSequence, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var pages = new List<PinInfoPage>();
+        try
+        {
+            var request = new TrackerStatusAllRequest { StatusMask = statusMask, AtLeastSequence = atLeastSequence };
+            using var call = _tracker.StatusAll(request, cancellationToken: cancellationToken);
+            while (await call.ResponseStream.MoveNext(cancellationToken))
+                pages.Add(PinInfoPage.From(call.ResponseStream.Current));
+        }
+        catch (RpcException error)
+        {
+            throw GrpcErrors.ToCluster(error, "tracker");
+        }
 
-    public IAsyncEnumerable<PinInfoPage> StatusAllAsync(int statusMask, ulong atLeastSequence, CancellationToken cancellationToken) =>
+        foreach (var page in pages)
+            yield return page;
+    }
+
+    // No simulated user calls "recover".
+    public ValueTask<PinInfo> RecoverAsync(Cid cid, ulong atLeastSequence, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
     public IAsyncEnumerable<PinInfoPage> RecoverAllAsync(ulong atLeastSequence, CancellationToken cancellationToken) =>
