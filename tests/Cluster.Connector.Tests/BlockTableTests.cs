@@ -33,6 +33,8 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
         _second = Put(_shared, Put());
     }
 
+    public int MaxHashedTogether { get; private set; } = 1;
+
     private string Folder => Path.Combine(_parent, "table");
 
     public void Dispose()
@@ -46,6 +48,28 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
         cancellationToken.ThrowIfCancellationRequested();
         _reads.Add(cid);
         return Task.FromResult(_blocks.GetValueOrDefault(cid) ?? new(LocalBlockState.Missing));
+    }
+
+    public async Task<IReadOnlyList<HashedBlock>> HashBlocksAsync(
+        IReadOnlyList<Cid> cids, bool fromDisk, CancellationToken cancellationToken) =>
+        await Task.WhenAll(cids.Select(cid => HashBlockAsync(cid, cancellationToken)));
+
+    [Fact]
+    public async Task A_batch_reads_no_block_whose_hash_counts_and_marks_no_damaged_one()
+    {
+        MaxHashedTogether = 16;
+        Assert.Equal(6, await CountReadsAsync(_first, Terms(1)));
+        Cid[] added = [Put(), Put(), Put()];
+        var next = Put(added[0], _leaves[0], added[1], _shared, added[2]);
+        var whole = _blocks[added[1]];
+        _blocks[added[1]] = new(LocalBlockState.Corrupt);
+
+        Assert.Contains($"{added[1]}", (await CheckAsync(next, Terms(2))).Damage);
+
+        Assert.Equal([next, .. added], _reads.Distinct());
+        _blocks[added[1]] = whole;
+        Assert.Empty((await CheckAsync(next, Terms(2))).Damage);
+        Assert.Equal(added[1..], _reads);
     }
 
     [Fact]

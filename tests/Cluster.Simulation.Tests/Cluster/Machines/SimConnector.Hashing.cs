@@ -33,6 +33,18 @@ internal sealed partial class SimConnector
         }
     }
 
+    int IBlockHasher.MaxHashedTogether => 3;
+
+    /// <summary>Ends a batch at its first damaged block, as the reader of files does.</summary>
+    async Task<IReadOnlyList<HashedBlock>> IBlockHasher.HashBlocksAsync(
+        IReadOnlyList<Cid> cids, bool fromDisk, CancellationToken cancellationToken)
+    {
+        List<HashedBlock> blocks = [];
+        while (blocks.Count < cids.Count && blocks is [] or [.., { State: LocalBlockState.Read }])
+            blocks.Add(await ((IBlockHasher)this).HashBlockAsync(cids[blocks.Count], cancellationToken));
+        return blocks;
+    }
+
     Task<HashedBlock> IBlockHasher.HashBlockAsync(Cid cid, CancellationToken cancellationToken)
     {
         if (ReachRepo().Nodes.TryGetValue(cid, out var anchored))
