@@ -27,7 +27,7 @@ public sealed class DagDifferenceTests
     {
         var moved = Node(Node(Leaf(1)), Leaf(2));
 
-        Assert.Equal((NodeBytes, true), Compare(Node(moved), Node(Node(Node(moved), Leaf(3)))));
+        Assert.Equal((NodeBytes, true), Compare(Node(moved, Leaf(3)), Node(Node(Node(moved), Leaf(3)))));
         Assert.Equal((3 * NodeBytes, true), Compare(Node(Node(Node(moved))), Node(moved, Leaf(3))));
     }
 

@@ -1,9 +1,11 @@
 using Cluster.Consensus;
 using Cluster.Consensus.Folders;
 using Cluster.Consensus.Pinning;
+using Cluster.Consensus.Replication;
 using Cluster.Contracts;
 using Cluster.Model;
 using Cluster.Pinset.Claims;
+using Cluster.Pinset.SystemRecords;
 using Google.Protobuf;
 using Ipld;
 using Api = Cluster.Contracts.Api.V1;
@@ -60,10 +62,9 @@ internal sealed partial class ScriptedScenario
         await new SimGateway(Peer, caller: null).AddAsync(new() { Options = lasting }, Subject, Subject.Blocks);
 
         // The write with the longer history wins the merge.
-        var users = new Api.UserService.UserServiceClient(cut.Process!.Channel);
-        for (var number = 0; number < 5; number++)
-            await users.CreateUserAsync(new() { Name = $"user{number}" });
-        await writeAsync(cut.Process);
+        foreach (var limits in Enumerable.Range(1, 5).Select(count => new FolderLimits(new("", "other"), count)))
+            await cut.Process!.Consensus.CommitAsync([StateOperation.Put(limits.ToPin(GoTime.Now(Peer.Clock)))], default);
+        await writeAsync(cut.Process!);
         cut.Side = 0;
         cluster.Network.Greet(cut);
         await UntilAsync(() => ClaimRule.GetStored(Recorded!).Options.HasExpiry);
