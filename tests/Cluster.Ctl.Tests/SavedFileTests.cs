@@ -62,6 +62,19 @@ public sealed class SavedFileTests : IDisposable
     }
 
     [Fact]
+    public async Task A_stored_mode_without_any_right_does_not_become_the_default()
+    {
+        var peer = new Pulling.FakeFolderPeer();
+        var root = peer.Directory(("shadow", peer.File("secret", mode: 0)));
+        using var archive = new MemoryStream();
+        await new Ipld.DagReader((cid, _) => Task.FromResult(peer.Blocks[cid])).WriteTarAsync(root.Cid, "a", archive, default);
+
+        await new ArchiveExtractor(Target).ExtractAsync(new MemoryStream(archive.ToArray()), default);
+
+        Assert.Equal("0", Run("stat -c %a saved/shadow | xargs"));
+    }
+
+    [Fact]
     public async Task What_Windows_forbids_is_saved_under_another_name_with_a_note()
     {
         var archive = Pack(Folder("a/"), Folder("a/x:y/"), Entry(@"a/x:y/..\..\z"), Entry("a/x%3Ay"), Link("a/link", "x:y"));

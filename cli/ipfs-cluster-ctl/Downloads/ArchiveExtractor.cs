@@ -224,7 +224,7 @@ internal sealed class ArchiveExtractor(string target)
                 CLibrary.SetModified(path, Mirroring.FileTime.FromDate(entry.Time));
 
             // Content without a stored mode arrives with the default one, and then the user's umask decides.
-            var isStored = entry.Mode != UnixFileMode.None && entry.Mode != (isDirectory ? DefaultDirectoryMode : DefaultFileMode);
+            var isStored = entry.Mode != (isDirectory ? DefaultDirectoryMode : DefaultFileMode);
             if (isStored && !ForWindows && entry.Type != TarEntryType.SymbolicLink)
                 file.UnixFileMode = entry.Mode;
         }

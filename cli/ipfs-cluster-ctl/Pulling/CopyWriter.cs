@@ -32,7 +32,12 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
             RemoveLeftovers(files);
             FindTwins(files);
             var later = RemoveUnneeded(cancellationToken);
-            ForEach(plan.Writes.Where(static entry => entry.IsRemoteDirectory), CreateDirectory, cancellationToken);
+
+            // Without the root nothing can be pulled, so its failure ends the pull.
+            if (plan.Writes is [{ Parent: null } root, ..])
+                CreateDirectory(root);
+            var directories = plan.Writes.Where(static entry => entry is { IsRemoteDirectory: true, Parent: not null });
+            ForEach(directories, CreateDirectory, cancellationToken);
             ForEach(plan.Adoptions, entry => Adopt(entry, cancellationToken), cancellationToken);
 
             // Twins come first, because a fetched file may replace one.

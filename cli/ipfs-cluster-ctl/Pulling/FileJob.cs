@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Cluster.Contracts.Api.V1;
 using Ipld;
 
@@ -17,6 +18,8 @@ internal abstract class FileJob(RemoteNode file)
 
     /// <summary>Whether it needs no more blocks.</summary>
     protected bool IsEnded { get; set; }
+
+    private FilePart FirstPart => new(file, 0, file.Size, 0);
 
     /// <summary>Runs jobs to their ends. One that fails is told so, and does not stop the others.</summary>
     /// <exception cref="IOException">The disk is full.</exception>
@@ -65,7 +68,11 @@ internal abstract class FileJob(RemoteNode file)
 
     protected abstract void Fail(string reason);
 
-    private FilePart FirstPart => new(file, 0, file.Size, 0);
+    /// <summary>Saves a copy of the block, which is a large object.</summary>
+    private static byte[] GetBytes(ContentNode answer) =>
+        MemoryMarshal.TryGetArray(answer.Block.Memory, out var part) && part.Array?.Length == part.Count
+            ? part.Array
+            : answer.Block.ToByteArray();
 
     private static List<FilePart> ListParts(FilePart part, FileNode node, int omittedBytes)
     {
@@ -104,7 +111,7 @@ internal abstract class FileJob(RemoteNode file)
         {
             if (answer.Missing)
                 throw new InvalidDataException("no reachable peer has a sound copy of it");
-            if (FileNode.Parse(part.Route.Cid, answer.Block.ToByteArray()) is not { IsFile: true } node)
+            if (FileNode.Parse(part.Route.Cid, GetBytes(answer)) is not { IsFile: true } node)
                 throw new InvalidDataException("one of its blocks is no part of a file");
             parts = ListParts(part, node, answer.OmittedBytes);
             Take(part.Offset, node.Data, answer);

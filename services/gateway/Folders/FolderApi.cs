@@ -96,7 +96,7 @@ internal sealed class FolderApi(ServiceClients peer, ILogger logger) : FolderSer
             var (old, _) = await FindDirectoryAsync(blocks, isParent ? request.To : request.From, isParent, token);
             if (!old.IsDefined && !current.IsDefined)
                 throw ApiStatus.Create(StatusCode.NotFound, ErrorCause.PathNotFound, "neither version has that directory");
-            await new VersionComparer(blocks, WriteAsync).CompareAsync([], old, current, token);
+            await new VersionComparer(blocks, WriteAsync).CompareAsync(old, current, token);
             return true;
 
             Task WriteAsync(FolderDifference difference) => responseStream.WriteAsync(difference.WithLag(mayLag), token);

@@ -204,6 +204,18 @@ public sealed class PullTests : IDisposable
     }
 
     [Fact]
+    public async Task A_pull_outlasts_broken_connections_and_fetches_each_block_once()
+    {
+        var blocks = 0;
+        _peer.BeforeBlock = () => _ = ++blocks % 10 > 0 ? 0 : throw new ClusterApiException("the response has broken off");
+
+        await PullAsync(_peer.Directory(("large", _peer.File(CreateBytes(10_000)))));
+
+        Assert.Equal(101, FetchedBlocks);
+        Assert.Equal(CreateBytes(10_000), File.ReadAllBytes($"{Copy}/large"));
+    }
+
+    [Fact]
     public async Task The_files_of_a_killed_pull_do_not_count_as_local_changes()
     {
         await PullAsync(CreateVersion("first"));
@@ -349,7 +361,8 @@ public sealed class PullTests : IDisposable
     {
         _peer.Sent.Clear();
         using var state = CopyState.Open(StatePath);
-        var copy = new DirectoryCopy(new(_peer.ReadAsync, root.Cid, TimeProvider.System), path ?? [], Copy, state, options ?? new());
+        var source = new NodeSource(_peer.ReadAsync, root.Cid, new SkippingTimeProvider());
+        var copy = new DirectoryCopy(source, path ?? [], Copy, state, options ?? new());
         await copy.PullAsync(TestContext.Current.CancellationToken);
         Assert.Null(state.Error);
         return copy;

@@ -60,9 +60,10 @@ public sealed class RoundTripTests(BalancedCluster peers) : IClassFixture<Balanc
         File.SetUnixFileMode(note, UnixFileMode.UserRead);
         File.SetLastWriteTimeUtc(note, new(2020, 2, 3, 4, 5, 6, DateTimeKind.Utc));
         File.SetUnixFileMode(GetPath("diary/2027"), (UnixFileMode)0b111_101_000);
+        File.SetUnixFileMode(GetPath("diary"), (UnixFileMode)0b111_001_000);
         await RunAsync(key, "folder push -Q diary diary");
 
-        Assert.Equal("touched 2027/\ntouched 2027/note", await RunAsync(key, "folder diff diary"));
+        Assert.Equal("touched ./\ntouched 2027/\ntouched 2027/note", await RunAsync(key, "folder diff diary"));
         Assert.Matches(@"^\w+ 0400 2020-02-03T04:05:06Z 1 note$", await RunAsync(key, "ls -l diary/2027/note"));
         await RunAsync(key, "get -o saved diary/2027");
         Assert.Equal(UnixFileMode.UserRead, File.GetUnixFileMode(GetPath("saved/note")));

@@ -170,8 +170,8 @@ public sealed class DagReader(Func<Cid, CancellationToken, Task<byte[]>> source,
                 new PaxTarEntry(TarEntryType.SymbolicLink, path) { LinkName = FileNameText.FromBytes(node.Data.Span) },
             _ => throw new InvalidDataException($"{path} is neither a file nor a directory"),
         };
-        var mode = (int)(node.Fields.Mode & PermissionBits ?? 0);
-        entry.Mode = (UnixFileMode)(mode > 0 ? mode : node.IsDirectory ? DefaultDirectoryMode : DefaultFileMode);
+        var mode = (int?)(node.Fields.Mode & PermissionBits);
+        entry.Mode = (UnixFileMode)(mode ?? (node.IsDirectory ? DefaultDirectoryMode : DefaultFileMode));
         if (node.Fields.Mtime is ( >= 0 and <= uint.MaxValue and var seconds, var nanoseconds))
             entry.ModificationTime = DateTimeOffset.FromUnixTimeSeconds(seconds).AddTicks((long?)nanoseconds / 100 ?? 0);
         if (ExactTarNames.AreNeeded(entry))
