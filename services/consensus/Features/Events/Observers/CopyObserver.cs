@@ -93,7 +93,7 @@ internal sealed class CopyObserver(
     private async Task<Pace> StepWithoutReadersAsync(CancellationToken cancellationToken)
     {
         _schedule.OnSequence(_state.Totals.Sequence);
-        if (_schedule.Delay <= TimeSpan.Zero)
+        if (_schedule.IsDue)
         {
             var (failed, isBusy) = await failures.ReadAsync(cancellationToken);
             var began = timeProvider.GetTimestamp();

@@ -21,6 +21,9 @@ internal sealed class FailureSchedule(TimeProvider timeProvider)
     /// <summary>The time until the next look; null if only a further change calls for one.</summary>
     public TimeSpan? Delay => _dueAt - Now;
 
+    /// <summary>Whether it is time to look. A timer drops fractions of a millisecond, so waiting for those would never end.</summary>
+    public bool IsDue => Delay < TimeSpan.FromMilliseconds(1);
+
     private TimeSpan Now => timeProvider.GetElapsedTime(0);
 
     public void OnSequence(ulong sequence)
