@@ -69,7 +69,7 @@ public sealed class BlockTableTests : IBlockHasher, IDisposable
         Assert.Equal([next, .. added], _reads.Distinct());
         _blocks[added[1]] = whole;
         Assert.Empty((await CheckAsync(next, Terms(2))).Damage);
-        Assert.Equal(added[1..], _reads);
+        Assert.Equal(added[1], Assert.Single(_reads));
     }
 
     [Fact]
