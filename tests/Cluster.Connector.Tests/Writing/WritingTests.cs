@@ -232,7 +232,9 @@ public sealed class WritingTests
         async IAsyncEnumerable<KuboBlock> ForgeAsync()
         {
             yield return blocks[0] with { Data = blocks[1].Data };
-            while (true)
+
+            // The writer ends a stream that would never end. Kubo reads a request to its end before it rejects a block.
+            while (writesFiles)
             {
                 await Task.Yield();
                 yield return blocks[0];
