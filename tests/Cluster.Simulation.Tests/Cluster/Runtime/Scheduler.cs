@@ -1,4 +1,5 @@
 using System.Reflection;
+using Cluster.Hosting.Workers;
 
 namespace Cluster.Simulation.Tests.Clusters;
 
@@ -110,10 +111,19 @@ internal sealed class Scheduler(Random random)
         for (var turn = 0; turn < 20; turn++)
         {
             var items = list?.Invoke(null, null) as IEnumerable<object> ?? [];
-            methods.UnionWith(items.Select(item => $"{item.GetType().GenericTypeArguments.LastOrDefault() ?? item.GetType()}"));
+            methods.UnionWith(items.Select(Describe));
             await Task.Yield();
         }
 
         return methods;
+
+        // All workers run in the same method, so its variables must tell which one it is.
+        static string Describe(object item)
+        {
+            const BindingFlags Any = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+            var method = item.GetType().GetField("StateMachine", Any)?.GetValue(item);
+            var worker = method?.GetType().GetFields(Any).Select(field => field.GetValue(method)).OfType<IWorker>().FirstOrDefault();
+            return worker?.Name ?? $"{item.GetType().GenericTypeArguments.LastOrDefault() ?? item.GetType()}";
+        }
     }
 }

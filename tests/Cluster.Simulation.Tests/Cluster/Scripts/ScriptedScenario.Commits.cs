@@ -69,6 +69,7 @@ internal sealed partial class ScriptedScenario
         cluster.Network.Greet(cut);
         await UntilAsync(() => ClaimRule.GetStored(Recorded!).Options.HasExpiry);
         var joined = Recorded!;
+        await UntilAsync(() => Acknowledgement.From(cut).IsKnownTo(Peer.Machine));
         cut.KillPeer();
 
         // A review writes the result for the peers that know only the merge.
