@@ -150,6 +150,7 @@ public sealed class PushTests(BalancedCluster peers) : IClassFixture<BalancedClu
     }
 
     [NginxFact]
+    [Trait("Category", "Long")]
     public async Task A_killed_push_continues_with_its_pieces_and_makes_one_version()
     {
         var key = await peers.AddUserAsync("--max-bytes 14MB unsteady");

@@ -10,6 +10,8 @@ internal sealed class PushedDirectories
     private const int MaxBytes = 8 << 20;
     private const int MaxComparisons = 1024;
 
+    private const int MaxEmptyDirectoryBytes = 32;
+
     private readonly Dictionary<Cid, byte[]> _blocks = [];
     private int _bytes;
     private int _comparisons;
@@ -21,8 +23,9 @@ internal sealed class PushedDirectories
         if (block.Cid.Codec != Multicodec.DagPb)
             return;
 
-        // The leaves of files are most of the bytes, and an empty directory needs no comparison.
-        if (!isRoot && (_bytes > MaxBytes || BlockLinks.Read(block.Cid.Codec, block.Data.Span) is null or []))
+        // The leaves of files are most of the bytes, and are not copied.
+        var isLeaf = block.Data.Length > MaxEmptyDirectoryBytes && BlockLinks.Read(block.Cid.Codec, block.Data.Span) is null or [];
+        if (!isRoot && (_bytes > MaxBytes || isLeaf))
             return;
         var data = block.Data.ToArray();
         if (FileNode.Parse(block.Cid, data) is { IsDirectory: true } && _blocks.TryAdd(block.Cid, data))
