@@ -99,22 +99,30 @@ public sealed partial class BlockTable(string? folder, TimeProvider timeProvider
     /// <param name="facts">What its bytes say.</param>
     /// <param name="generation">The generation from which the times of the mark are.</param>
     /// <param name="mark">Its hash.</param>
-    internal bool TryPut(Cid cid, BlockFacts facts, long generation = -1, HashMark? mark = null)
+    internal bool TryPut(Cid cid, BlockFacts facts, long generation = -1, HashMark? mark = null) =>
+        TryPut([(cid, facts, mark)], generation);
+
+    /// <summary>Does the same for several blocks in one write. It stores either all or none.</summary>
+    internal bool TryPut(List<(Cid Cid, BlockFacts Facts, HashMark? Mark)> blocks, long generation)
     {
         lock (_lock)
         {
             Open(creates: true);
-            if (mark is not null && (generation != Generation || _recentDamage.GetValueOrDefault(cid.Multihash) > mark.HashedAt))
-                return false;
-            return TryWrite((database, batch) =>
+            return !blocks.Exists(IsOutdated) && TryWrite((database, batch) =>
             {
-                var key = BlockRow.GetKey(cid);
-                var row = ReadRow(database, key) ?? new(facts);
-                if (!row.Facts.IsSameAs(facts))
-                    throw new StorageException(StorageErrorKind.Corruption, $"the row of block {cid} does not match its bytes");
-                batch.Put(key, (row with { Own = mark?.After(row.Own) ?? row.Own }).Encode(key));
+                foreach (var (cid, facts, mark) in blocks)
+                {
+                    var key = BlockRow.GetKey(cid);
+                    var row = ReadRow(database, key) ?? new(facts);
+                    if (!row.Facts.IsSameAs(facts))
+                        throw new StorageException(StorageErrorKind.Corruption, $"the row of block {cid} does not match its bytes");
+                    batch.Put(key, (row with { Own = mark?.After(row.Own) ?? row.Own }).Encode(key));
+                }
             });
         }
+
+        bool IsOutdated((Cid Cid, BlockFacts Facts, HashMark? Mark) block) => block.Mark is { } mark
+            && (generation != Generation || _recentDamage.GetValueOrDefault(block.Cid.Multihash) > mark.HashedAt);
     }
 
     /// <summary>Changes the marks of a row. Returns false if it has no row, or cannot be written.</summary>

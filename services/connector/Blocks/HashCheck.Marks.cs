@@ -114,12 +114,7 @@ public sealed partial class HashCheck
             var startedAt = _table.ReadClock();
             var blocks = await _index.Store.HashBlocksAsync(batch, ReadsDisk, cancellationToken);
             _lookAhead = blocks.Count < batch.Count ? blocks.Count : Math.Min(2 * _lookAhead, _index.Store.MaxHashedTogether);
-            for (var index = 1; index < blocks.Count && blocks[index].Links is not null; index++)
-            {
-                Record(batch[index], blocks[index], startedAt);
-                _uncounted.Enqueue(blocks[index]);
-            }
-
+            RecordAhead(batch.Zip(blocks).Skip(1).TakeWhile(static each => each.Second.Links is not null), startedAt);
             if (blocks[0].State == LocalBlockState.Read)
                 return (blocks[0], Record(cid, blocks[0], startedAt));
             _table.NoteDamage(cid.Multihash, isOfCopy: _terms is not null);
@@ -142,14 +137,38 @@ public sealed partial class HashCheck
 
     private HashMark Record(Cid cid, HashedBlock block, long startedAt)
     {
-        var mark = new HashMark { HashedAt = startedAt, SeenAt = startedAt, MadeAt = startedAt, Bytes = block.Size };
+        var mark = CreateMark(cid, block, startedAt);
         if (BlockIndex.IsInline(cid))
             return mark;
-        mark = mark with { FirstCopy = _terms?.Copy ?? 0, YoungAt = startedAt - _began >= _terms?.YoungTicks ? 0 : startedAt };
         if (_terms is not null)
             _table.NoteAlive(_terms.Life, startedAt);
         _isStored &= block.Links is not null && _table.TryPut(cid, new(block.Size, block.Links), _generation, mark);
         return mark;
+    }
+
+    /// <summary>Stores the marks of whole blocks in one write, because a write costs as much as hashing a small block.</summary>
+    private void RecordAhead(IEnumerable<(Cid Cid, HashedBlock Block)> blocks, long startedAt)
+    {
+        List<(Cid, BlockFacts, HashMark?)> rows = [];
+        foreach (var (cid, block) in blocks)
+        {
+            rows.Add((cid, new(block.Size, block.Links!), CreateMark(cid, block, startedAt)));
+            _uncounted.Enqueue(block);
+        }
+
+        if (rows.Count == 0)
+            return;
+        if (_terms is not null)
+            _table.NoteAlive(_terms.Life, startedAt);
+        _isStored &= _table.TryPut(rows, _generation);
+    }
+
+    private HashMark CreateMark(Cid cid, HashedBlock block, long startedAt)
+    {
+        var mark = new HashMark { HashedAt = startedAt, SeenAt = startedAt, MadeAt = startedAt, Bytes = block.Size };
+        return BlockIndex.IsInline(cid)
+            ? mark
+            : mark with { FirstCopy = _terms?.Copy ?? 0, YoungAt = startedAt - _began >= _terms?.YoungTicks ? 0 : startedAt };
     }
 
     /// <summary>Hashes a new subtree of small blocks in one request, which is far cheaper. The walk then finds their marks.</summary>
