@@ -56,11 +56,12 @@ internal sealed class ForwardedUpload(Connector.ConnectorClient connector, TimeP
     }
 
     /// <summary>Returns false if the call has ended, whose response then has the reason.</summary>
-    private static async Task<bool> TrySendAsync(Func<Task> send)
+    /// <remarks>A write that waits for its window can outlive the call's response, and cancelling an ended call does not end it.</remarks>
+    private static async Task<bool> TrySendAsync(Func<Task> send, CancellationToken cancellationToken)
     {
         try
         {
-            await send();
+            await send().WaitAsync(cancellationToken);
             return true;
         }
         catch (Exception error) when (error is RpcException or InvalidOperationException or IOException)
@@ -81,12 +82,13 @@ internal sealed class ForwardedUpload(Connector.ConnectorClient connector, TimeP
         await foreach (var batch in BlockBatches.ReadAsync(blocks, SharedMessageBytes, isAlone: null, timeProvider, cancellationToken))
         {
             sent += batch.Count;
-            if (!await TrySendAsync(() => requests.WriteAsync(new() { Blocks = { batch.Select(ToMessage) } }, CancellationToken.None)))
+            var request = new PutBlocksRequest { Blocks = { batch.Select(ToMessage) } };
+            if (!await TrySendAsync(() => requests.WriteAsync(request, CancellationToken.None), cancellationToken))
                 return null;
         }
 
         var last = new PutBlocksRequest { End = getEnd() };
-        var isSent = await TrySendAsync(() => requests.WriteAsync(last, CancellationToken.None));
-        return isSent && await TrySendAsync(requests.CompleteAsync) ? sent : null;
+        var isSent = await TrySendAsync(() => requests.WriteAsync(last, CancellationToken.None), cancellationToken);
+        return isSent && await TrySendAsync(requests.CompleteAsync, cancellationToken) ? sent : null;
     }
 }

@@ -42,7 +42,7 @@ public sealed class UploadKeeper(UploadAdmission admission, PinKeeper pins, Canc
 
     /// <inheritdoc/>
     public ValueTask<IImportBypass?> OpenWriterAsync(CancellationToken cancellationToken) =>
-        Blocks?.OpenWriterAsync(cancellationToken) ?? default;
+        Blocks is null ? default : Blocks.OpenWriterAsync(cancellationToken);
 
     /// <inheritdoc/>
     public async Task HealAsync(HealUploadRequest request, CancellationToken cancellationToken)

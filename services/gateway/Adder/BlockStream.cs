@@ -123,7 +123,11 @@ internal abstract class BlockStream(ServiceClients client, IReadOnlyList<ByteStr
                 try
                 {
                     Meter.Begin();
-                    await call.RequestStream.WriteAsync(request(blocks.Select(ToMessage), end), ending.Token);
+                    Task writing = call.RequestStream.WriteAsync(request(blocks.Select(ToMessage), end), ending.Token);
+
+                    // A write that waits for its window can outlive the call's response.
+                    if (await Task.WhenAny(writing, reading) != writing) throw new InvalidOperationException("the call has ended");
+                    await writing;
                     Meter.Rest(blocks.Sum(static block => block.Data.Length));
                 }
                 finally

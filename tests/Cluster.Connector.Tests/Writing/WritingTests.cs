@@ -10,6 +10,8 @@ using KuboRpc;
 using Microsoft.Extensions.Logging.Abstractions;
 using static Cluster.Connector.Tests.Collecting.CollectorFixture;
 using static Cluster.Connector.Tests.Writing.WritingFixture;
+using PutBlocksRequest = Cluster.Contracts.V1.PutBlocksRequest;
+using PutBlocksResponse = Cluster.Contracts.V1.PutBlocksResponse;
 
 namespace Cluster.Connector.Tests.Writing;
 
@@ -242,6 +244,16 @@ public sealed class WritingTests
         }
     }
 
+    [Fact]
+    public async Task A_forwarded_stream_ends_with_its_response_even_if_a_write_never_does()
+    {
+        var upload = new ForwardedUpload(new StuckConnector(), TimeProvider.System);
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => upload.SendAsync(CreateDag(1).ToAsyncEnumerable(), () => null, default));
+
+        Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+    }
+
     [KuboTheory, InlineData(true), InlineData(false), Trait("Category", "Long")]
     public async Task Uploads_stay_whole_beside_both_collectors_Bitswap_and_each_other(bool writesFiles)
     {
@@ -287,6 +299,30 @@ public sealed class WritingTests
 
     private static Task<IReadOnlyList<Cid>> PinNothing(Cid anchor, bool isLast, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<Cid>>([]);
+
+    /// <summary>Rejects an upload during its first write, which never ends.</summary>
+    private sealed class StuckConnector
+        : Contracts.V1.Connector.ConnectorClient, IClientStreamWriter<PutBlocksRequest>, IAsyncStreamReader<PutBlocksResponse>
+    {
+        private readonly TaskCompletionSource<bool> _response = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public WriteOptions? WriteOptions { get; set; }
+
+        public PutBlocksResponse Current => throw new InvalidOperationException();
+
+        public override AsyncDuplexStreamingCall<PutBlocksRequest, PutBlocksResponse> PutBlocks(CallOptions options) =>
+            new(this, this, Task.FromResult(Metadata.Empty), static () => Status.DefaultSuccess, static () => [], static () => { });
+
+        public Task<bool> MoveNext(CancellationToken cancellationToken) => _response.Task;
+
+        public Task WriteAsync(PutBlocksRequest message)
+        {
+            _response.SetException(new RpcException(new Status(StatusCode.ResourceExhausted, "full")));
+            return new TaskCompletionSource().Task;
+        }
+
+        public Task CompleteAsync() => throw new NotSupportedException();
+    }
 
     /// <summary>Takes no block, and records when it may begin.</summary>
     private sealed class RecordingBypass : IImportBypass

@@ -103,11 +103,13 @@ public sealed class IpfsConnectorClient(CallInvoker invoker, LocalIpfsDaemon? da
                 var request = new V1.PutBlocksRequest();
                 request.Blocks.Add(bunch);
                 sent += bunch.Count;
-                await call.RequestStream.WriteAsync(request, ending.Token);
+
+                // A write that waits for its window can outlive the call's response.
+                await call.RequestStream.WriteAsync(request, ending.Token).WaitAsync(ending.Token);
             }
 
             if (getEnd() is { } end)
-                await call.RequestStream.WriteAsync(new V1.PutBlocksRequest { End = end }, ending.Token);
+                await call.RequestStream.WriteAsync(new V1.PutBlocksRequest { End = end }, ending.Token).WaitAsync(ending.Token);
             await call.RequestStream.CompleteAsync();
             await reading;
         }
