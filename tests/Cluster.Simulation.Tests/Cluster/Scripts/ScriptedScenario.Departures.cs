@@ -50,7 +50,9 @@ internal sealed partial class ScriptedScenario
     /// <summary>While the check waits for the hash of another pin, the only copy of the subject moves to the stopping peer.</summary>
     private async Task MoveDuringStopCheckAsync()
     {
-        var (stopping, shared) = (Peer.Machine, cluster.Contents[1]);
+        cluster.Network.IsGossipReliable = true;
+        var stopping = Peer.Machine;
+        var shared = cluster.Contents[1];
         Array.ForEach(Subject.Blocks, Holder.Repo.Put);
         Array.ForEach(shared.Blocks, stopping.Repo.Put);
         await PutAsync(CreatePin(Subject, Holder));

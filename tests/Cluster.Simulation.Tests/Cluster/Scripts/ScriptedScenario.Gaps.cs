@@ -79,7 +79,14 @@ internal sealed partial class ScriptedScenario
         Assert.True(Follower.Repo.Keeps(rewritten), "the follower has deleted a copy that the trusted peers allocate to it");
 
         await PutAsync(CreatePin(moved, other));
-        await UntilAsync(() => other.Repo.Keeps(moved) && !Follower.Repo.Pins.Contains(moved));
+        await UntilAsync(() => other.Repo.Keeps(moved));
+
+        // The new holder confirms nothing during the release delay, and each check first waits in vain for the orphaned changes.
+        await PassAsync(cluster.Settings.Tracker.ReleaseDelay.TotalSeconds);
+        await UntilAsync(() => !Follower.Repo.Pins.Contains(moved));
+
+        // A follower that missed the removals would learn of them only from a periodic broadcast, which can take over two minutes.
+        cluster.Network.IsGossipReliable = true;
         await Peer.Consensus.CommitAsync([StateOperation.Remove(rewritten.Root.Cid), StateOperation.Remove(old.Root.Cid)], default);
         await UntilAsync(() => !Follower.Repo.Pins.Contains(rewritten));
         await UntilAsync(() => !Follower.Repo.Pins.Contains(old));
