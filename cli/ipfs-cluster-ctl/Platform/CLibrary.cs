@@ -41,6 +41,9 @@ internal static partial class CLibrary
     [LibraryImport(Library, EntryPoint = "readlink", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial nint ReadLink(string path, [Out] byte[] target, nint size);
 
+    [LibraryImport(Library, EntryPoint = "realpath", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial nint ResolvePath(string path, [Out] byte[] resolved);
+
     [LibraryImport(Library, EntryPoint = "geteuid")]
     public static partial uint GetUserId();
 

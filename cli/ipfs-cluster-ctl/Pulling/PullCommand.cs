@@ -143,9 +143,9 @@ internal static class PullCommand
     /// <summary>Returns the full path of the directory. Unlike the links in it, one that the user names is followed.</summary>
     private static string FindRoot(string directory, bool mustExist)
     {
-        var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        var path = Path.TrimEndingDirectorySeparator(DirectoryArgument.GetFullPath(directory));
         if (Directory.Exists(path))
-            return Path.TrimEndingDirectorySeparator(Directory.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path);
+            return Path.TrimEndingDirectorySeparator(DirectoryArgument.FollowLink(path));
         return !mustExist && FileStatus.Read(path).Error is not null
             ? path
             : throw new CommandException(string.Empty, $"{directory} is not a directory. Check the path.");

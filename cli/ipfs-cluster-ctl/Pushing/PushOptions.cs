@@ -1,6 +1,7 @@
 using Cluster.CommandLine;
 using Cluster.Ctl.Commands;
 using Cluster.Ctl.Ignoring;
+using Cluster.Ctl.Mirroring;
 using Cluster.Model;
 
 namespace Cluster.Ctl.Pushing;
@@ -40,7 +41,7 @@ internal sealed record PushOptions(string Directory, UploadFilter Filter, PinOpt
         if (invocation.Text("message") is var message && (message.Length > 1000 || message.Any(char.IsControl)))
             throw new CommandException("parsing message", "give one line of at most 1,000 characters");
         var filter = UploadFilter.FromRules(invocation);
-        var full = Path.GetFullPath(given);
+        var full = DirectoryArgument.GetFullPath(given);
         var pin = new PinOptions
         {
             ExpireAt = PinOptionArguments.ParseExpiry(invocation, context),
