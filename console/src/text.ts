@@ -1063,6 +1063,10 @@ export const text = {
     },
     takenName: {
       exists: (name: string) => named`A folder named ${name} exists already.`,
+      changed: (name: string) => named`The folder ${name} has changed since you were asked.`,
+      replacedUnseen: (version: Count, isPinned: boolean) =>
+        `Version ${version} of the folder was made during your upload, and its files were replaced too. ` +
+        (isPinned ? 'You can go back to it in the list of versions.' : 'It is no longer pinned, so look for it under Removed pins.'),
       add: 'Add the files to that folder',
       version: { meaning: 'This upload would replace all its files, as its next version.', confirm: 'Replace all its files' },
       secondPin: { meaning: 'This upload would become a second pin with the same name.', confirm: 'Make a second pin' },

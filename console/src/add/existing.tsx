@@ -1,9 +1,11 @@
 // Files and pasted CIDs follow one rule: content that is pinned already never gets a weaker pin. This says what the rule has done.
-import type { ExistingPin } from '../api/schema';
+import { call } from '../api/client';
+import type { ExistingPin, PinOptions, PinTerm } from '../api/schema';
 import { date } from '../format';
 import { text } from '../text';
 
 const MAX_LISTED = 5;
+const EXPIRY_PRECISION = 1000;
 
 const words = text.add.existing;
 
@@ -31,6 +33,19 @@ function describe(name: string, expires: boolean, pin: ExistingPin) {
     pin.kept.includes('PIN_TERM_METADATA') && words.keptMetadata,
   ];
   return [hasOtherName ? words.pinnedAs(name, pin.name) : words.pinned(name), ' ', sentences.filter(Boolean).join(' ')];
+}
+
+/** Reads the pin of an upload whose answer was lost. Where it differs from the request, it has kept the options of an earlier pin. */
+export async function readKept(cid: string, asked: PinOptions, signal: AbortSignal): Promise<ExistingPin | undefined> {
+  const pin = await call('PinService/GetPin', { cid }, signal);
+  const { name, minCopies, maxCopies, expireTime } = pin.ownOptions ?? pin;
+  const kept: PinTerm[] = [];
+  if (name !== asked.name) kept.push('PIN_TERM_NAME');
+  if (asked.expireTime && (!expireTime || Date.parse(expireTime) > Date.parse(asked.expireTime) + EXPIRY_PRECISION))
+    kept.push('PIN_TERM_EXPIRY');
+  if (asked.minCopies !== 0 && (minCopies !== asked.minCopies || maxCopies !== asked.maxCopies)) kept.push('PIN_TERM_COPIES');
+  if (kept.length === 0) return undefined;
+  return { cid, name, minCopies, maxCopies, expireTime, kept, rule: '', dropped: [], raised: [], replacedName: '', droppedKeys: [] };
 }
 
 /** Returns whether a pin differs from what the user has asked for, or from what it was. */

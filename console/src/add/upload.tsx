@@ -1,7 +1,9 @@
 import { hasStatus, mayBeCut, toError } from '../api/ApiError';
 import { toAddUrl, type Uploaded } from '../api/add';
 import { needsPieces } from '../api/resumable';
+import type { FolderVersion } from '../api/schema';
 import { ItemList, ItemNotice } from '../bulk/ItemList';
+import { ownName } from '../folder/manager';
 import { links } from '../links';
 import { ShareDialog } from '../pin/ShareDialog';
 import { text } from '../text';
@@ -9,7 +11,7 @@ import { Button } from '../ui/Button';
 import { openDialog } from '../ui/Dialog';
 import { type Control, type Progress, type Report, startWork } from '../work/work';
 import { type Draft, toOptions, toPlanRequest } from './draft';
-import { type AddedPin, ExistingPins, isRemarkable } from './existing';
+import { type AddedPin, ExistingPins, isRemarkable, readKept } from './existing';
 import {
   chosenEntries,
   type Entry,
@@ -23,7 +25,7 @@ import {
   totalBytes,
 } from './files';
 import { changeDraft, draft, followForm, tidyForm } from './form';
-import { confirmName } from './takenName';
+import { type Consent, confirmName, findUnseenVersion } from './takenName';
 import { checkUpload, sendFiles, sendLargeFile } from './transfer';
 
 const words = text.add;
@@ -34,7 +36,7 @@ interface Part {
   entries: Entry[];
 }
 
-type UploadedPin = AddedPin & Uploaded;
+type UploadedPin = AddedPin & Uploaded & { unseen?: FolderVersion };
 
 /** Returns the pins that the form would make: one, or one for each chosen file or folder. */
 export function readParts(): Part[] {
@@ -56,7 +58,11 @@ async function sendPart(part: Part, options: Draft, hasQuota: boolean, control: 
   const [first, second] = part.entries;
   const file = hasQuota && !second && !first?.path.includes('/') ? first?.file : undefined;
   const add = { pin: toOptions(options), chunker: options.chunker, cidVersion: 1 };
-  const sendPieces = async () => file && needsPieces(file) && sendLargeFile(file, { options: add }, control, show);
+  async function sendPieces(): Promise<Uploaded | undefined> {
+    const sent = file && needsPieces(file) && (await sendLargeFile(file, { options: add }, control, show));
+    if (!sent) return undefined;
+    return sent.wasFinished ? { ...sent, existing: await readKept(sent.cid, { ...add.pin, name: part.name }, control.signal) } : sent;
+  }
   const uploaded = await sendPieces();
   if (uploaded) return uploaded;
   try {
@@ -69,10 +75,11 @@ async function sendPart(part: Part, options: Draft, hasQuota: boolean, control: 
 }
 
 /** A report that says more than the user expects must not go with the page, as a good one does. */
-const toTone = (pins: UploadedPin[]) => (pins.some((pin) => pin.singleCopy) ? 'warning' : pins.some(isRemarkable) ? 'neutral' : 'good');
+const toTone = (pins: UploadedPin[]) =>
+  pins.some((pin) => pin.singleCopy || pin.unseen) ? 'warning' : pins.some(isRemarkable) ? 'neutral' : 'good';
 
 function reportOne(pin: UploadedPin): Report {
-  const { name, cid, existing, singleCopy } = pin;
+  const { name, cid, existing, singleCopy, unseen } = pin;
   const content = (
     <>
       {existing ? (
@@ -82,14 +89,15 @@ function reportOne(pin: UploadedPin): Report {
           <b>{words.added(name)}</b>
         </p>
       )}
+      {unseen && <p>{words.takenName.replacedUnseen(unseen.number, unseen.pinned)}</p>}
       {singleCopy && <p>{words.singleCopy}</p>}
       <code>{cid}</code>
     </>
   );
   const actions = (
     <>
-      <a class="button" href={links.pin(cid)}>
-        {words.showPin}
+      <a class="button" href={unseen ? links.folder({ name, owner: ownName() }) : links.pin(cid)}>
+        {unseen ? text.folder.show : words.showPin}
       </a>
       <Button onClick={() => openDialog(<ShareDialog cid={cid} />)}>{text.share.title}</Button>
     </>
@@ -125,15 +133,16 @@ export function startUpload() {
   const isInForm = () => chosenEntries.value === chosen;
   const read = followForm(isInForm, () => ({ parts: readParts(), options: isSeparate.value ? { ...draft.value, name: '' } : draft.value }));
   const pinned = new Map<string, UploadedPin>();
-  const answers = new Map<string, boolean>();
+  const answers = new Map<string, Consent>();
+  const keyOf = (name: string, isTyped: boolean) => `${isTyped} ${name}`;
 
-  /** Leaves out the parts that go into a folder instead. A retry asks again only about a name that has changed. */
+  /** Leaves out the parts that go into a folder instead. A retry asks again only about a name or a folder that has changed. */
   async function confirmNames(parts: Part[], isTyped: boolean, control: Control) {
-    const keyOf = ({ name }: Part) => `${isTyped} ${name}`;
-    for (const part of parts) {
-      if (!answers.has(keyOf(part))) answers.set(keyOf(part), await confirmName(part.name, isTyped, part.entries, control));
+    for (const { name, entries } of parts) {
+      const key = keyOf(name, isTyped);
+      answers.set(key, await confirmName(name, isTyped, entries, control, answers.get(key)));
     }
-    return parts.filter((part) => answers.get(keyOf(part)));
+    return parts.filter(({ name }) => answers.get(keyOf(name, isTyped))?.isPinned);
   }
 
   async function run(control: Control): Promise<Report | undefined> {
@@ -155,7 +164,15 @@ export function startUpload() {
           sent = fraction;
           control.show({ title, detail, fraction: (before + fraction) / parts.length, stage: part === rest.at(-1) ? stage : undefined });
         });
-        pinned.set(name, { ...uploaded, name, expires: options.expiry !== '' });
+        const pin = { ...uploaded, name, expires: options.expiry !== '' };
+        pinned.set(name, pin);
+        if (options.name === '') continue;
+        // The pin is made, so a failure to read the history must not be reported as a failed upload.
+        const [found] = await Promise.allSettled([
+          findUnseenVersion(name, part.entries, pin.cid, answers.get(keyOf(name, true)), control.signal),
+        ]);
+        if (found.status === 'fulfilled') pinned.set(name, { ...pin, unseen: found.value });
+        else console.warn('cannot tell which version the upload has replaced:', found.reason);
       }
     } catch (error) {
       const count = listAdded().length;

@@ -66,6 +66,8 @@ export interface Uploaded {
   cid: string;
   singleCopy: boolean;
   existing?: ExistingPin;
+  /** Whether the upload had finished before, with an answer that was lost. Only that answer tells `existing`. */
+  wasFinished?: boolean;
 }
 
 function parseExisting(header: string): ExistingPin {

@@ -79,9 +79,10 @@ export async function sendResumable(file: File, destination: Destination, signal
   }
 
   async function attempt() {
-    for (let response = await begin(); ;) {
+    const first = await begin();
+    for (let response = first; ;) {
       const cid = response.getResponseHeader('Upload-Cid');
-      if (cid) return toUploaded(cid, response);
+      if (cid) return { ...toUploaded(cid, response), wasFinished: response === first };
       const offset = Number(response.getResponseHeader('Upload-Offset'));
       if (offset > furthest) [retries, furthest] = [0, offset];
       if (offset >= file.size) throw new ApiError(0);
