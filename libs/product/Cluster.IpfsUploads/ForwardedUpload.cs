@@ -11,6 +11,8 @@ internal sealed class ForwardedUpload(Connector.ConnectorClient connector, TimeP
     // Smaller blocks share a message. A block of the default size is not copied for its own.
     private const int SharedMessageBytes = 128 << 10;
 
+    private const string LostConnector = "the connector service of the peer has stopped or restarted during the upload: repeat the upload";
+
     /// <summary>Returns the number of blocks when the connector has stored and pinned them.</summary>
     /// <exception cref="RpcException">The connector or the IPFS daemon failed.</exception>
     public async Task<long> SendAsync(IAsyncEnumerable<KuboBlock> blocks, Func<UploadEnd?> getEnd, CancellationToken cancellationToken)
@@ -48,9 +50,13 @@ internal sealed class ForwardedUpload(Connector.ConnectorClient connector, TimeP
                 stored += responses.Current.Written;
             return stored;
         }
-        catch (RpcException)
+        catch (RpcException error)
         {
             await ended.CancelAsync();
+
+            // An error that the connector has sent has no exception behind it.
+            if (error.Status.DebugException is not (null or OperationCanceledException))
+                throw new RpcException(new Status(StatusCode.Unavailable, LostConnector, error));
             throw;
         }
     }

@@ -66,12 +66,11 @@ internal sealed class BlockFiles(BlockFolder folder, IBlockDisk disk, BlockUsage
         if (left.Count == 0)
             return 0;
         using var group = new BlockGroup(this);
-        await disk.RunAsync(() =>
-        {
-            foreach (var path in left)
-                group.Adopt(path);
-        });
+        List<string> unreadable = [];
+        await disk.RunAsync(() => unreadable.AddRange(left.Where(path => !group.TryAdopt(path))));
         await group.CommitAsync();
-        return left.Count;
+        return unreadable.Count == 0
+            ? left.Count
+            : throw new IOException($"{unreadable.Count} files are unreadable, such as {unreadable[0]}. Check the disk and their modes");
     }
 }

@@ -53,14 +53,16 @@ internal sealed class BlockGroup(BlockFiles files) : IDisposable
         _disk.Create(temporary, block.Data.Span);
     }
 
-    /// <summary>Takes over a temporary file of an earlier process if it is whole and needed, and deletes it otherwise.</summary>
-    public void Adopt(string temporary)
+    /// <summary>Takes over a temporary file of an earlier process if it is whole and needed, and deletes it if it is not.</summary>
+    /// <returns>False if the file cannot be read. It stays then, because it may be the only copy of its block.</returns>
+    public bool TryAdopt(string temporary)
     {
         using var buffer = MemoryPool<byte>.Shared.Rent(BlockFiles.MaxBlockBytes);
-        if (BlockFolder.TryParseFileName(Path.GetFileNameWithoutExtension(temporary.AsSpan()), out var hash)
-            && TryRead(temporary, buffer.Memory.Span, out var length) && length is not null
-            && buffer.Memory[..length.Value] is var data && Matches(hash, data.Span)
-            && FindPlace(new(Cid.CreateV1(Multicodec.Raw, hash), data)) is { } path)
+        if (!TryRead(temporary, buffer.Memory.Span, out var length))
+            return false;
+        var data = buffer.Memory[..(length ?? 0)];
+        if (length is not null && BlockFolder.TryParseFileName(Path.GetFileNameWithoutExtension(temporary.AsSpan()), out var hash)
+            && Matches(hash, data.Span) && FindPlace(new(Cid.CreateV1(Multicodec.Raw, hash), data)) is { } path)
         {
             Enqueue(new(temporary, path, data.Length));
         }
@@ -68,6 +70,8 @@ internal sealed class BlockGroup(BlockFiles files) : IDisposable
         {
             _disk.Delete(temporary);
         }
+
+        return true;
     }
 
     /// <summary>Makes all blocks durable under their names. Call it once: a failed sync must not be repeated.</summary>

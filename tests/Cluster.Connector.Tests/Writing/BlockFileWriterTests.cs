@@ -62,6 +62,25 @@ public sealed class BlockFileWriterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_start_keeps_a_temporary_file_that_it_cannot_read()
+    {
+        foreach (var block in Uploaded[2..4])
+            _disk.Create(Path.Join(_files.Incoming, $"{Path.GetFileName(_scenario.GetPath(block))}.left"), block.Data.Span);
+        _stepped.BeforeStep = name =>
+        {
+            if (name != nameof(IBlockDisk.Read))
+                return;
+            _stepped.BeforeStep = static _ => { };
+            throw new IOException("failed", SystemErrors.InputOutput);
+        };
+
+        await Assert.ThrowsAsync<IOException>(_files.RecoverAsync);
+        Assert.Single(_scenario.ListNamed(_disk));
+        Assert.Equal(1, await _files.RecoverAsync());
+        Assert.Equal(Uploaded[2..4], _scenario.ListNamed(_disk));
+    }
+
+    [Fact]
     public async Task A_kill_at_any_step_and_a_power_cut_during_the_recovery_break_no_promise()
     {
         foreach (var step in (await ListStepsAsync()).Keys)

@@ -244,14 +244,15 @@ public sealed class WritingTests
         }
     }
 
-    [Fact]
-    public async Task A_forwarded_stream_ends_with_its_response_even_if_a_write_never_does()
+    [Theory, InlineData(false, "full"), InlineData(true, "repeat the upload")]
+    public async Task A_forwarded_stream_ends_with_its_response_even_if_a_write_never_does(bool isLost, string text)
     {
-        var upload = new ForwardedUpload(new StuckConnector(), TimeProvider.System);
+        var status = new Status(StatusCode.ResourceExhausted, "full", isLost ? new HttpRequestException() : null);
+        var upload = new ForwardedUpload(new StuckConnector(status), TimeProvider.System);
 
         var error = await Assert.ThrowsAsync<RpcException>(() => upload.SendAsync(CreateDag(1).ToAsyncEnumerable(), () => null, default));
 
-        Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+        Assert.EndsWith(text, error.Status.Detail);
     }
 
     [KuboTheory, InlineData(true), InlineData(false), Trait("Category", "Long")]
@@ -301,7 +302,7 @@ public sealed class WritingTests
         Task.FromResult<IReadOnlyList<Cid>>([]);
 
     /// <summary>Rejects an upload during its first write, which never ends.</summary>
-    private sealed class StuckConnector
+    private sealed class StuckConnector(Status status)
         : Contracts.V1.Connector.ConnectorClient, IClientStreamWriter<PutBlocksRequest>, IAsyncStreamReader<PutBlocksResponse>
     {
         private readonly TaskCompletionSource<bool> _response = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -317,7 +318,7 @@ public sealed class WritingTests
 
         public Task WriteAsync(PutBlocksRequest message)
         {
-            _response.SetException(new RpcException(new Status(StatusCode.ResourceExhausted, "full")));
+            _response.SetException(new RpcException(status));
             return new TaskCompletionSource().Task;
         }
 
