@@ -70,8 +70,8 @@ internal sealed class GraceOracle(SimCluster cluster)
             var isHeld = pin?.IsRemoteFor(machine.Id) == false && (pin.MaxDepth != 0 || !content.HasMoreThanRoot)
                 && (!machine.IsVolunteer || machine.Process?.HasTaken(content) == true);
 
-            if (pin is not null)
-                facts.LastListed[content] = Now;
+            if (pin is not null || AwaitsUpdate(machine, content))
+                facts.LastNeeded[content] = Now;
 
             // A peer that is down cannot take back a wrong mark.
             if (machine.Process is null && IsRecent(facts.LastMarked, content, MarkTime))
@@ -93,6 +93,11 @@ internal sealed class GraceOracle(SimCluster cluster)
         if (WouldHelp(machine, facts))
             facts.LastUseful = Now;
     }
+
+    /// <summary>Returns whether a machine has yet to fetch an update of a content, which forbids it to give that content up.</summary>
+    private bool AwaitsUpdate(Machine machine, Content content) => cluster.AllContents.Any(update => !machine.Repo.Pins.Contains(update)
+        && machine.Replica!.State.Find(update.Root.Cid) is { } pin && pin.Options.PinUpdate == content.Root.Cid
+        && !pin.IsRemoteFor(machine.Id));
 
     /// <summary>A member with an older copy of its Raft directory lists a pin again whose grace has begun. That grace goes on.</summary>
     private bool IsReplayingRemoval(Machine machine, Content content) => cluster.Raft is not null
@@ -132,7 +137,7 @@ internal sealed class GraceOracle(SimCluster cluster)
             return;
 
         // The grace is the one entry of the list that has to yield. Check 32 shows that the others end.
-        var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastListed[content] + ReactionTime < Now
+        var removed = machine.Repo.Pins.Where(content => IsInGrace(machine, content) && facts.LastNeeded[content] + ReactionTime < Now
             && SpaceOracle.FindReason(machine, content) is null or SpareReason.Grace);
         if (machine.Repo.Bytes - machine.Repo.GetBytesKeptOnlyBy([.. removed]) < machine.Disk.StorageMax)
             cluster.Fail($"check 14: {machine} has ended an upload that would have had room without its removed content");
@@ -187,8 +192,8 @@ internal sealed class GraceOracle(SimCluster cluster)
         /// <summary>The same times, also for the copies that have moved away since.</summary>
         public Dictionary<Content, TimeSpan> LastWanted { get; } = [];
 
-        /// <summary>The last time at which each was seen in the pinset, even if only for a moment after a restore.</summary>
-        public Dictionary<Content, TimeSpan> LastListed { get; } = [];
+        /// <summary>The last time at which each, or an update that needs it, was seen in the pinset, even if only for a moment.</summary>
+        public Dictionary<Content, TimeSpan> LastNeeded { get; } = [];
 
         public Dictionary<Content, TimeSpan> LastMarked { get; } = [];
 
