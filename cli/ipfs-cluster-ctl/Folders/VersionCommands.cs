@@ -159,7 +159,7 @@ internal static class VersionCommands
         var versions = await context.Client.CallStreamAsync<PathVersion>(request, cancellationToken).Take(limit)
             .ToListAsync(cancellationToken);
         if (!context.Json)
-            await invocation.Output.WriteAsync(FolderOutput.Format(versions));
+            await invocation.Output.WriteAsync(FolderOutput.Format(versions), cancellationToken);
         foreach (var version in context.Json ? versions : [])
             await JsonOutput.WriteAsync(invocation.Output, version);
     }

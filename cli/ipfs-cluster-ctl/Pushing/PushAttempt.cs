@@ -231,7 +231,7 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
             if (options.IsDryRun && context.Json)
                 _result.Changes.Add(change);
             else if (options is { IsDryRun: true, IsQuiet: false })
-                await invocation.Output.WriteAsync(PushResult.Format(change));
+                await invocation.Output.WriteAsync(PushResult.Format(change), cancellationToken);
         }
     }
 

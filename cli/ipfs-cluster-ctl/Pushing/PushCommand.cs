@@ -52,7 +52,7 @@ internal static class PushCommand
         foreach (var problem in context.Json ? [] : result.Problems)
         {
             var outcome = problem.KeepsEarlier ? "kept the earlier" : "skipped";
-            await invocation.Error.WriteAsync(TerminalText.Escape($"{outcome} {problem.Path}: {problem.Reason}") + "\n");
+            await invocation.Error.WriteAsync(TerminalText.Escape($"{outcome} {problem.Path}: {problem.Reason}") + "\n", cancellationToken);
         }
 
         await FolderChange.NoteAsync(invocation, result.Warnings.Distinct());
