@@ -118,7 +118,8 @@ internal abstract class AddResponse(RequestContext exchange, AddedOutputWriter w
 
         public override ValueTask EndAsync(ApiError? error)
         {
-            if (error is null && Change is not null) return Exchange.AnswerTextAsync(200, "application/json", ApiJson.Formatter.Format(Change));
+            if (error is null && Change is not null)
+                return Exchange.AnswerTextAsync(200, "application/json", ApiJson.Formatter.Format(Change));
             if (error is null) return SendAsync();
             if (!isArray) return Exchange.SendErrorAsync(error.Code, error.Message);
             // The IPFS proxy too has the REST API's error object here, as in v1.1.6.

@@ -1,7 +1,6 @@
 using System.Runtime.Versioning;
 using Cluster.Ctl.Mirroring;
 using Cluster.Ctl.Pushing;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Ctl.Tests.Pushing;
 

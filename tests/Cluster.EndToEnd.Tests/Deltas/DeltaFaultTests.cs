@@ -149,7 +149,7 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
         foreach (var key in (string[])[admin, await raft[0].AddUserAsync(admin, "--max-bytes 300MB anna")])
         {
             var first = peers.Write("raft", CreateFile(40 * ChunkBytes));
-            
+
             // The members share one IPFS daemon, so the command also notes that the content has a single copy.
             var earlier = ReadCid(await peers.RunAsync(key, "add -Q raft", raft[0].RestPort));
             var second = peers.Write("raft", [.. first, .. CreateFile(1025 * ChunkBytes)]);

@@ -3,7 +3,7 @@ using Ipld;
 
 namespace Cluster.Model;
 
-/// <summary>Writes and reads the mode and the time of an uploaded part as Kubo does, in a field name such as <c>file?mode=0644</c>.</summary>
+/// <summary>Writes and reads the mode and the time of an upload as Kubo does, in a field name such as <c>file?mode=0644</c>.</summary>
 public static class PartAttributes
 {
     /// <summary>

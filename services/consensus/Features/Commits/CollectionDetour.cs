@@ -3,8 +3,8 @@ using Libp2p;
 namespace Cluster.Consensus.Commits;
 
 /// <summary>
-/// Keeps an upload away from the peers whose IPFS daemon collects garbage, which can take days. Such a peer stays allocated, and fetches the
-/// content afterwards. Does no I/O.
+/// Keeps an upload away from the peers whose IPFS daemon collects garbage, which can take days. Such a peer stays allocated, and fetches
+/// the content afterwards. Does no I/O.
 /// </summary>
 /// <param name="Collecting">The allocated peers that collect, and the contacted one if it does.</param>
 /// <param name="Ready">The allocated peers on which the upload can rely in their place.</param>

@@ -93,7 +93,7 @@ internal sealed class PushProducer(ServiceClients peer, AddParameters parameters
         return await VersionWriter.CommitStoredAsync(Session, request, Session.Bytes, cancellationToken);
     }
 
-    /// <summary>Returns the entry that the push replaces, and the new root. A push of the root reads no block, so it can mend any.</summary>
+    /// <summary>Returns the replaced entry and the new root. A push of the root reads no block, so it can mend any.</summary>
     private async Task<(Cid Old, Cid Root)> EditAsync(Cid earlier, string[] path, FolderEntry pushed, CancellationToken cancellationToken)
     {
         var editor = path.Length == 0 ? null : await FolderEditor.OpenAsync(earlier, _blocks.Fetch, new(), _blocks, cancellationToken);
