@@ -17,6 +17,7 @@ internal static class TreeRecordCodec
             WriteBytes(output, entry.Link.Cid.Bytes);
             output.Write7BitEncodedInt64((long)entry.Link.Size);
             WriteBytes(output, entry.Fingerprints);
+            output.Write(entry.KeepsForeignChange);
             output.Write(entry.Stamp is not null);
             if (entry.Stamp is { } stamp)
                 WriteStamp(output, stamp);
@@ -43,6 +44,7 @@ internal static class TreeRecordCodec
             entries[index] = new(name, kind, new(cid, (ulong)input.Read7BitEncodedInt64()))
             {
                 Fingerprints = input.ReadBytes(input.Read7BitEncodedInt()),
+                KeepsForeignChange = input.ReadBoolean(),
                 Stamp = input.ReadBoolean() ? ReadStamp(input, kind) : null,
                 Subtree = input.Read7BitEncodedInt64() is > 0 and var length ? new(start, length, input.Read7BitEncodedInt()) : null,
             };

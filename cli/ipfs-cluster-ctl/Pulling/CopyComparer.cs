@@ -80,6 +80,9 @@ internal sealed class CopyComparer(string root, CopyState state, CopyOptions opt
         entry.IsBlocked = true;
     }
 
+    /// <summary>Tells the user why a directory stays as it is, while the pull goes on below it.</summary>
+    public void Report(CopyEntry entry, string reason) => onProblem(entry.Path, reason);
+
     /// <summary>Returns why an entry of the folder cannot be saved; null if it can.</summary>
     private static string? FindObstacle(string name, RemoteNode node) => node.Kind switch
     {
@@ -124,7 +127,7 @@ internal sealed class CopyComparer(string root, CopyState state, CopyOptions opt
         var records = directory.IsLocalDirectory ? state.Visit(directory.Path) : NoRecords;
         var nextRemote = 0;
         var nextLocal = 0;
-        var recorded = 0;
+        var recorded = records.ContainsKey(CopyState.OwnName) ? 1 : 0;
         while (nextRemote < remote.Count || nextLocal < local.Count)
         {
             var order = nextRemote == remote.Count ? 1
@@ -146,7 +149,7 @@ internal sealed class CopyComparer(string root, CopyState state, CopyOptions opt
 
         if (recorded == records.Count)
             return;
-        var names = local.Select(static entry => entry.Name).ToHashSet();
+        var names = local.Select(static entry => entry.Name).Append(CopyState.OwnName).ToHashSet();
         foreach (var gone in records.Keys.Where(name => !names.Contains(name)).ToList())
             state.IsChanged |= records.Remove(gone);
     }

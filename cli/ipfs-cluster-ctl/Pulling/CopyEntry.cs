@@ -34,6 +34,9 @@ internal sealed class CopyEntry(CopyEntry? parent, string name, RemoteNode? remo
     /// <summary>Whether a local directory has an entry that stays, so that it cannot be removed.</summary>
     public bool HasRemainder { get; set; }
 
+    /// <summary>Whether a directory keeps a mode that it was given locally.</summary>
+    public bool KeepsMode { get; set; }
+
     /// <summary>Whether the entries of a directory have been changed, which has altered its date.</summary>
     public bool IsEdited { get; set; }
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Cluster.Ctl.Mirroring;
 using Cluster.Ctl.Platform;
 using Ipld;
 
@@ -15,6 +16,9 @@ namespace Cluster.Ctl.Pulling;
 /// </remarks>
 internal sealed class CopyState : IDisposable
 {
+    /// <summary>The name under which a directory has its own record among those of its files.</summary>
+    public const string OwnName = ".";
+
     private const int MarkBytes = 16;
 
     private readonly string? _path;
@@ -90,6 +94,22 @@ internal sealed class CopyState : IDisposable
             Visit(entry.Parent!.Path)[entry.Name] = record;
         IsChanged = true;
     }
+
+    /// <summary>Returns the mode that a pull has left a directory with; null if no pull is known to have had that directory.</summary>
+    public uint? FindDirectoryMode(string path) => Records.GetValueOrDefault(path)?.GetValueOrDefault(OwnName)?.Stamp.Mode;
+
+    public void RecordDirectory(string path, FileStamp stamp)
+    {
+        if (FindDirectoryMode(path) == stamp.Mode)
+            return;
+        Visit(path)[OwnName] = new(Cid: default, stamp, Digest: 0);
+        IsChanged = true;
+    }
+
+    /// <summary>Notes that a pull is about to create a directory or to change its mode.</summary>
+    public void MarkDirectory(string path) => Mark(path, digest: 0);
+
+    public bool IsDirectoryMarked(string path) => IsMarked(path, digest: 0);
 
     /// <summary>Notes that a pull is about to put some content at a path.</summary>
     public void Mark(string path, UInt128 digest)

@@ -134,6 +134,8 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
         {
             if (!OperatingSystem.IsWindows() && (mode & OwnerMayEdit) != OwnerMayEdit)
             {
+                if (!directory.KeepsMode)
+                    state.MarkDirectory(directory.Path);
                 File.SetUnixFileMode(comparer.GetFullPath(directory), (UnixFileMode)(mode | OwnerMayEdit));
                 _unlockedModes[directory] = mode;
             }
@@ -176,13 +178,13 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
         var path = BeginEdit(entry);
         if (entry.Local is not null || LocalFiles.Find(path) is not null)
             throw new IOException(ChangedMeanwhile);
+        state.MarkDirectory(entry.Path);
         if (entry.Remote!.LocalMode is null)
             Directory.CreateDirectory(path);
         else
             Platform.PrivateFolder.Create(path);
         entry.Local = LocalFiles.Find(path) is { Kind: FileKind.Folder } created ? created : throw new IOException(ChangedMeanwhile);
-        state.Visit(entry.Path);
-        state.IsChanged = true;
+        state.RecordDirectory(entry.Path, entry.Local.Value);
     }
 
     private void CompleteDirectory(CopyEntry entry)
@@ -192,8 +194,18 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
         var isUnlocked = _unlockedModes.TryGetValue(entry, out var earlierMode);
         if (stored is not null && (entry.IsEdited || !stored.HasDate(entry.Local!.Value)))
             LocalFiles.SetDate(path, stored.Modified);
-        if (isUnlocked || stored?.HasMode(entry.Local!.Value) == false)
-            LocalFiles.SetMode(path, stored?.LocalMode ?? earlierMode);
+        var storedMode = entry.KeepsMode ? null : stored?.LocalMode;
+        var stamp = entry.Local!.Value;
+        if (isUnlocked || (storedMode is not null && !stored!.HasMode(stamp)))
+        {
+            if (storedMode is not null)
+                state.MarkDirectory(entry.Path);
+            LocalFiles.SetMode(path, storedMode ?? earlierMode);
+            stamp = LocalFiles.Find(path) ?? stamp;
+        }
+
+        if (storedMode is not null || (stored is not null && state.FindDirectoryMode(entry.Path) is null))
+            state.RecordDirectory(entry.Path, stamp);
     }
 
     private void Adopt(CopyEntry entry, CancellationToken cancellationToken)
@@ -208,6 +220,7 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
             return;
         }
 
+        state.Mark(entry.Path, digest);
         var error = SetAttributes(entry, path);
         counts.Changed++;
         Record(entry, LocalFiles.Find(path), digest, error);

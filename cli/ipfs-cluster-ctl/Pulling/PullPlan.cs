@@ -35,6 +35,7 @@ internal sealed class PullPlan
         {
             if (state.HasMarks)
                 plan.RecoverRecord(entry, cancellationToken);
+            plan.DecideOnMode(entry);
             if (entry is { Parent: { } parent, Local: not null } && !plan.DecideOnLocal(entry, cancellationToken))
                 parent.HasRemainder = true;
         }
@@ -50,9 +51,11 @@ internal sealed class PullPlan
         return plan;
     }
 
-    /// <summary>Gives a record to a file that a pull has written before it was killed.</summary>
+    /// <summary>Gives a record to a file or a directory that a pull has written before it was killed.</summary>
     private void RecoverRecord(CopyEntry entry, CancellationToken cancellationToken)
     {
+        if (entry.Local is { Kind: FileKind.Folder } directory && _state.IsDirectoryMarked(entry.Path))
+            _state.RecordDirectory(entry.Path, directory);
         if (entry is not { Local: { Kind: FileKind.Regular or FileKind.Symlink } stamp } || entry.Record?.Stamp == stamp
             || _comparer.ReadDigest(entry, cancellationToken) is not { } digest || !_state.IsMarked(entry.Path, digest))
         {
@@ -61,6 +64,24 @@ internal sealed class PullPlan
 
         entry.Record = new(Cid: default, stamp, digest);
         _state.SetRecord(entry, entry.Record);
+    }
+
+    /// <summary>Keeps a local mode where only the mode would be replaced. A directory without a record gets the stored one.</summary>
+    private void DecideOnMode(CopyEntry entry)
+    {
+        const string Text = "its mode was changed here, so it is kept. --force replaces it";
+        if (_options.Forces || entry is not { IsBlocked: false, Remote: { } remote, Local: { } local } || remote.HasMode(local))
+            return;
+        if (entry.HasSameContent && entry.Record?.Stamp.Mode != local.Mode)
+        {
+            _comparer.Block(entry, entry.Record is null ? "it has another mode here, so it is kept. --force replaces it" : Text);
+        }
+        else if (entry.IsLocalDirectory && entry.IsRemoteDirectory && _state.FindDirectoryMode(entry.Path) is { } mode
+            && mode != local.Mode)
+        {
+            entry.KeepsMode = true;
+            _comparer.Report(entry, Text);
+        }
     }
 
     /// <summary>Returns whether a local entry goes away.</summary>
@@ -82,9 +103,12 @@ internal sealed class PullPlan
             return false;
         }
 
-        if (!entry.IsLocalDirectory && !_options.Forces && !WasPulled(entry, cancellationToken))
+        if (!_options.Forces && !WasPulled(entry, cancellationToken))
         {
-            _comparer.Block(entry, DescribeLocalChange(entry));
+            if (entry is { IsLocalDirectory: true, Remote: null })
+                _comparer.Report(entry, DescribeLocalChange(entry));
+            else
+                _comparer.Block(entry, DescribeLocalChange(entry));
             return false;
         }
 
@@ -93,12 +117,20 @@ internal sealed class PullPlan
         return true;
     }
 
-    private static string DescribeLocalChange(CopyEntry entry) =>
-        (entry.Record is null ? "no pull is known to have written it" : "it was changed here")
-        + $", so it is kept. --force {(entry.Remote is null ? "removes" : "replaces")} it";
+    private string DescribeLocalChange(CopyEntry entry)
+    {
+        var isKnown = entry.IsLocalDirectory ? _state.FindDirectoryMode(entry.Path) is not null : entry.Record is not null;
+        return (isKnown ? "it was changed here" : "no pull is known to have written it")
+            + $", so it is kept. --force {(entry.Remote is null ? "removes" : "replaces")} it";
+    }
 
-    /// <summary>Returns whether a local file has the content that a pull has given it.</summary>
-    private bool WasPulled(CopyEntry entry, CancellationToken cancellationToken) =>
-        entry.Local is { Kind: FileKind.Regular or FileKind.Symlink } && entry.Record is { } record
-        && _comparer.ReadDigest(entry, cancellationToken) == record.Digest;
+    /// <summary>Returns whether a local entry has the content that a pull has given it, and no local mode that would be lost.</summary>
+    private bool WasPulled(CopyEntry entry, CancellationToken cancellationToken) => entry.Local switch
+    {
+        { Kind: FileKind.Folder } local => _state.FindDirectoryMode(entry.Path) == local.Mode,
+        { Kind: FileKind.Regular or FileKind.Symlink } local => entry.Record is { } record
+            && (record.Stamp.Mode == local.Mode || (entry.Remote is { Kind: NodeKind.File } remote && remote.HasMode(local)))
+            && _comparer.ReadDigest(entry, cancellationToken) == record.Digest,
+        _ => false,
+    };
 }

@@ -27,6 +27,9 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
         TreeCache.GetPath(invocation.Channels.Environment, "push", options.Directory, $"{options.Owner}/{target.Name}");
 
     private readonly PushResult _result = new(target, options.IsDryRun);
+
+    /// <summary>The query of the upload, which reads it again for each request.</summary>
+    private readonly GoQuery _parameters = PinOptionsQuery.ToValues(options.Pin);
     private AddProgress? _progress;
 
     /// <summary>Whether an earlier attempt has left out blocks that the peer did not find, so that it must list them.</summary>
@@ -57,9 +60,10 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
             if (mustHeal)
                 scan = Scan(top, cache: null, isCacheStored: false, cancellationToken);
             upload?.AddKnown(scan.Scanner.ReplacedBlocks);
-            var foreign = options.IsForced || !target.Root.IsDefined || cache?.Root.Link.Cid == target.Directory
+            var isOwnTree = cache?.Root is { KeepsForeignChange: false } pushed && pushed.Link.Cid == target.Directory;
+            var foreign = options.IsForced || !target.Root.IsDefined || isOwnTree
                 ? ForeignChanges.None
-                : await ReadForeignChangesAsync(hasPushed: cache is not null, cancellationToken);
+                : await ReadForeignChangesAsync(cancellationToken);
             var needsRequest = mustHeal || (options.HasPinOptions && upload is not null);
             if (!scan.Root.IsUnchanged || needsRequest)
                 await BuildAndSendAsync(new(scan, format, upload, foreign, mustHeal, needsRequest, cache), cancellationToken);
@@ -122,7 +126,7 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
     private PushUpload CreateUpload(TreeScan scan, ImportOptions format)
     {
         var creates = !target.Root.IsDefined;
-        var parameters = PinOptionsQuery.ToValues(options.Pin)
+        var parameters = _parameters
             .Set("folder", target.Folder).Set("owner", options.Owner).Set("create", creates ? "true" : "false")
             .Set("path", creates ? "" : target.Path).Set("expected", target.Directory.IsDefined ? $"{target.Directory}" : "")
             .Set("message", options.Message).Set("source", _source)
@@ -162,7 +166,7 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
         return true;
     }
 
-    private async Task<ForeignChanges> ReadForeignChangesAsync(bool hasPushed, CancellationToken cancellationToken)
+    private async Task<ForeignChanges> ReadForeignChangesAsync(CancellationToken cancellationToken)
     {
         List<FolderVersion> versions = [];
         await foreach (var version in PushTarget.ListVersionsAsync(context.Client, target.Folder, options.Owner, cancellationToken))
@@ -172,7 +176,7 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
                 break;
         }
 
-        return ForeignChanges.FromHistory(versions, _source, target.Path, hasPushed);
+        return ForeignChanges.FromHistory(versions, _source);
     }
 
     private async Task BuildAndSendAsync(PushPlan plan, CancellationToken cancellationToken)
@@ -193,8 +197,12 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
             await CompareAsync(stored, writer, tree, plan.Foreign, cancellationToken);
         if (plan.Upload is not { } upload)
             return;
+        var keepsForeignChange = builder.Problems.Exists(problem =>
+            plan.Foreign.IsUndone(GetFolderPath(problem.Path), problem.KeepsEarlier ? DifferenceKind.Changed : DifferenceKind.Added));
         if (_result.Differs || plan.NeedsRequest)
         {
+            if (keepsForeignChange)
+                _parameters.Set("source", ForeignChanges.GetPartialSource(_source));
             var root = target.Root.IsDefined ? block : await builder.WrapAsync(block, target.Path, cancellationToken);
             _result.Response = await upload.FinishAsync(root, cancellationToken);
             _result.SentBytes = upload.SentBytes;
@@ -203,7 +211,7 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
 
         // Windows does not replace a file that is open.
         plan.OpenCache?.Dispose();
-        writer.Save(tree);
+        writer.Save(tree with { KeepsForeignChange = keepsForeignChange });
         if (writer.Failure is { } failure)
             _result.Warnings.Add($"{_cachePath} cannot be written ({failure}), so the next push reads more. XDG_CACHE_HOME moves it.");
     }
@@ -218,22 +226,31 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
         if (conflicts == 0)
             return;
         var others = conflicts > named.Count ? $", and {conflicts - named.Count} more" : "";
-        var text = $"the push would undo what others have changed in {target.Name} since the last one: {string.Join(", ", named)}{others}. "
-            + "Nothing was pushed. Copy what you want to keep into the directory, and then add --force.";
+        var paths = string.Join(", ", named) + others;
+        var text = foreign.IsFirstPush
+            ? $"the push would change or remove entries of {target.Name} that are not known to come from this directory: {paths}. "
+                + "Nothing was pushed. Check the name of the folder, and add --force if you want to replace them."
+            : $"the push would undo what others have changed in {target.Name} since the last one: {paths}. "
+                + "Nothing was pushed. Copy what you want to keep into the directory, and then add --force.";
         throw new CommandException(string.Empty, text);
 
         async ValueTask ReportAsync(TreeChange change)
         {
             _result.Count(change);
-            var undone = foreign.FindUndone(TreePaths.Join(target.Path, change.Path).TrimEnd('/'), change.Kind);
-            if (undone is not null && ++conflicts <= MaxNamedConflicts)
-                named.Add($"{change.Path} (version {undone.Number}{(undone.Author.Length > 0 ? $" by {undone.Author}" : "")})");
+            var path = GetFolderPath(change.Path);
+            if (foreign.IsUndone(path, change.Kind) && ++conflicts <= MaxNamedConflicts)
+                named.Add(change.Path + DescribeOrigin(foreign.FindVersion(path)));
             if (options.IsDryRun && context.Json)
                 _result.Changes.Add(change);
             else if (options is { IsDryRun: true, IsQuiet: false })
                 await invocation.Output.WriteAsync(PushResult.Format(change), cancellationToken);
         }
     }
+
+    private static string DescribeOrigin(FolderVersion? version) =>
+        version is null ? "" : $" (version {version.Number}{(version.Author.Length > 0 ? $" by {version.Author}" : "")})";
+
+    private string GetFolderPath(string path) => TreePaths.Join(target.Path, path).TrimEnd('/');
 
     private async Task NoteAsync(string text)
     {

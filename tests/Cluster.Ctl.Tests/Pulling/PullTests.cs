@@ -131,6 +131,34 @@ public sealed class PullTests : IDisposable
     }
 
     [Fact]
+    public async Task Local_modes_and_empty_directories_are_kept_until_they_are_forced()
+    {
+        const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        var same = ("same", _peer.File("same"));
+        var old = _peer.File("old");
+        var empty = _peer.Directory();
+        await PullAsync(_peer.Directory(same, ("newer", old), ("dropped", old), ("opened", old), ("inner", empty), ("gone", empty)));
+        foreach (var name in (string[])["same", "newer", "dropped"])
+            File.SetUnixFileMode($"{Copy}/{name}", Private);
+        File.SetUnixFileMode($"{Copy}/inner", Private | UnixFileMode.UserExecute);
+        Directory.CreateDirectory($"{Copy}/mine/empty");
+        var next = _peer.Directory(
+            same, ("newer", _peer.File("new")), ("opened", _peer.File("old", 0b110_110_110)), ("inner", _peer.Directory(("added", old))));
+
+        for (var night = 0; night < 2; night++)
+        {
+            var pull = await PullAsync(next, Deleting);
+            Assert.Equal(["dropped", "inner", "mine/empty", "newer", "same"], pull.Problems.Select(static each => each.Path).Order());
+            Assert.Equal(["dropped", "inner", "inner/added", "mine", "mine/empty", "newer", "opened", "same"], List());
+            Assert.Equal(Private, File.GetUnixFileMode($"{Copy}/same"));
+            Assert.Equal(Private | UnixFileMode.UserExecute, File.GetUnixFileMode($"{Copy}/inner"));
+        }
+
+        Assert.Empty((await PullAsync(next, Forcing)).Problems);
+        Assert.Empty(await DiffAsync(next));
+    }
+
+    [Fact]
     public async Task A_file_that_is_edited_during_the_pull_is_kept()
     {
         await PullAsync(_peer.Directory(("notes", _peer.File("old"))));
@@ -224,9 +252,11 @@ public sealed class PullTests : IDisposable
             // A pull that is killed has written its journal and its files, and no state.
             state.Mark("a", ContentDigest.Compute("second a"u8));
             state.Mark("only-second", ContentDigest.Compute("second"u8));
+            state.MarkDirectory("empty");
         }
 
         File.WriteAllText($"{Copy}/a", "second a");
+        Directory.CreateDirectory($"{Copy}/empty");
         File.WriteAllText($"{Copy}/only-second", "second");
         File.WriteAllText($"{Copy}/{LocalFiles.GetTemporaryName("gone")}", "half");
 

@@ -15,13 +15,15 @@ public sealed class ForeignChangesTests
     [InlineData(":a/f me:", "a/ff", false)]
     [InlineData("me:b :a/f me:", "a/f", false)]
     [InlineData("other:a/f me:", "a/f", true)]
-    [InlineData("other:a/f other:", "a/f", false)]
+    [InlineData("other:a/f other:", "a/f", true)]
     [InlineData(":a/f other:", "a/f", true)]
-    [InlineData(":a/f :", "a/f", false)]
+    [InlineData(":a/f :", "a/f", true)]
+    [InlineData("mepartial:b :a/f me:", "a/f", true)]
+    [InlineData("mepartial:b :a/f me:", "b", false)]
     public void Only_a_change_since_the_last_push_can_be_undone(string history, string path, bool isUndone)
     {
-        var changes = ForeignChanges.FromHistory(Parse(history), "me", "", hasPushed: false);
-        Assert.Equal(isUndone, changes.FindUndone(path, DifferenceKind.Removed) is not null);
+        var changes = ForeignChanges.FromHistory(Parse(history), "me");
+        Assert.Equal(isUndone, changes.IsUndone(path, DifferenceKind.Removed));
     }
 
     [Fact]
@@ -29,15 +31,15 @@ public sealed class ForeignChangesTests
     {
         var versions = Parse(": :a/f me:");
         versions[0].Cid = versions[2].Cid;
-        Assert.Null(ForeignChanges.FromHistory(versions, "me", "", hasPushed: true).FindUndone("a/f", DifferenceKind.Changed));
+        Assert.False(ForeignChanges.FromHistory(versions, "me").IsUndone("a/f", DifferenceKind.Changed));
     }
 
     [Fact]
-    public void After_a_push_that_left_no_record_only_additions_are_allowed()
+    public void A_first_push_may_only_add_even_to_a_pin_without_history()
     {
-        var changes = ForeignChanges.FromHistory(Parse(":a/f :"), "me", "", hasPushed: true);
-        Assert.Null(changes.FindUndone("b", DifferenceKind.Added));
-        Assert.NotNull(changes.FindUndone("a/f", DifferenceKind.Removed));
+        var changes = ForeignChanges.FromHistory([], "me");
+        Assert.False(changes.IsUndone("b", DifferenceKind.Added));
+        Assert.True(changes.IsUndone("a/f", DifferenceKind.Removed));
     }
 
     private static List<FolderVersion> Parse(string history) =>

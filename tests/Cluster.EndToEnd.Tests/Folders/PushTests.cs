@@ -120,6 +120,45 @@ public sealed class PushTests(BalancedCluster peers) : IClassFixture<BalancedClu
     }
 
     [NginxFact]
+    public async Task A_first_push_only_adds_unless_it_is_forced()
+    {
+        var key = peers.AdminKey;
+        peers.Write("taken/kept", [1]);
+        peers.Write("stranger/own", [2]);
+        await PushAsync(key, "taken taken");
+
+        await ExpectAsync(key, "folder push stranger taken", 1, "this directory: kept. Nothing was pushed");
+        await RunAsync("folder pull taken successor");
+        peers.Write("successor/more", [3]);
+        Assert.Equal("2: 1 0 0", Describe(await PushAsync(key, "successor taken")));
+        Assert.Equal("3: 1 0 2", Describe(await PushAsync(key, "--force stranger taken")));
+    }
+
+    [NginxFact]
+    public async Task A_foreign_change_of_an_unreadable_file_is_not_undone_by_a_later_push()
+    {
+        var key = peers.AdminKey;
+        peers.Write("joint/secret", "mine"u8.ToArray());
+        peers.Write("edit/secret", "theirs"u8.ToArray());
+        await PushAsync(key, "joint joint");
+        await RunAsync("folder put edit/secret joint/");
+        File.SetUnixFileMode(GetPath("joint/secret"), UnixFileMode.None);
+        for (byte night = 0; night < 2; night++)
+        {
+            peers.Write("joint/daily", [night]);
+            var (code, output) = await RunWithoutPrivilegesAsync("folder push joint joint");
+            Assert.True(code == 3, output);
+        }
+
+        File.SetUnixFileMode(GetPath("joint/secret"), UnixFileMode.UserRead);
+        await ExpectAsync(key, "folder push joint joint", 1, "since the last one: secret (version 2");
+        Directory.Delete(GetPath("cache"), recursive: true);
+        await ExpectAsync(key, "folder push joint joint", 1, "since the last one: secret (version 2");
+        Assert.Equal("theirs", await RunAsync("cat joint/secret"));
+        Assert.Equal("5: 0 1 0", Describe(await PushAsync(key, "--force joint joint")));
+    }
+
+    [NginxFact]
     public async Task What_cannot_be_read_keeps_its_earlier_entry_with_and_without_the_cache()
     {
         peers.Write("locked/secret", "old"u8.ToArray());
