@@ -53,7 +53,7 @@ internal sealed class RemoteNode(Cid cid) : NodeRoute(cid, parent: null)
         _ => FileKind.Regular,
     };
 
-    /// <summary>The mode that a copy gets. A file belongs to whoever pulls it, so it must not run with the rights of its owner.</summary>
+    /// <summary>The mode of the local copy. It lacks setuid and setgid, which would give the rights of the user who pulls.</summary>
     public uint? LocalMode => OperatingSystem.IsWindows() || Kind == NodeKind.Symlink ? null
         : Kind == NodeKind.File ? Mode & ~SetIdBits : Mode;
 

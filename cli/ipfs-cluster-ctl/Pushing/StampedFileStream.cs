@@ -11,7 +11,7 @@ namespace Cluster.Ctl.Pushing;
 /// </summary>
 internal sealed class StampedFileStream : Stream
 {
-    /// <summary>A large file that is being written should not be sent to its end in vain.</summary>
+    /// <summary>A large file is checked for changes while it is read, so that the push stops sending it early.</summary>
     private const long BytesBetweenChecks = 16 << 20;
 
     private readonly SafeFileHandle _file;

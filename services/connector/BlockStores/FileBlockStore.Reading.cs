@@ -120,7 +120,7 @@ internal sealed partial class FileBlockStore
         while (IsReadHere(cid) && IsOnlyInTrash(cid.Multihash) && _timeProvider.GetElapsedTime(began) < MaxTrashTime)
             await Task.Delay(TrashPollInterval, _timeProvider, cancellationToken);
 
-        // The collector itself reads blocks that Kubo has written anew while their old files are in the trash.
+        // The collector itself reads blocks that Kubo has written again while their old files are in the trash.
         bool IsOnlyInTrash(Multihash hash) => File.Exists(_folder.GetTrashPath(hash)) && !File.Exists(_folder.GetPath(hash));
     }
 }

@@ -66,7 +66,7 @@ internal sealed class StagedRoots(IConsensus consensus, PinOperations pins, Piec
             await pins.WriteAsync(scope.ForCheckedRecord(), root, [extension], cancellationToken);
     }
 
-    /// <summary>Gives the caller's staged pin its short life anew.</summary>
+    /// <summary>Extends the expiry of the caller's staged pin.</summary>
     public async Task RenewAsync(PinScope scope, Cid root, PinOptions version, CancellationToken cancellationToken)
     {
         var renewed = await ShortenAsync(scope, version, cancellationToken);

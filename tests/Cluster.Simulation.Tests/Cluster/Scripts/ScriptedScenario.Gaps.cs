@@ -81,7 +81,7 @@ internal sealed partial class ScriptedScenario
         await PutAsync(CreatePin(moved, other));
         await UntilAsync(() => other.Repo.Keeps(moved));
 
-        // The new holder confirms nothing during the release delay, and each check first waits in vain for the orphaned changes.
+        // The new holder confirms nothing during the release delay, and each check first times out on the orphaned changes.
         await PassAsync(cluster.Settings.Tracker.ReleaseDelay.TotalSeconds);
         await UntilAsync(() => !Follower.Repo.Pins.Contains(moved));
 
