@@ -113,7 +113,8 @@ internal sealed class TreeCache : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    private static uint ComputeChecksum(SafeFileHandle file, long length)
+    /// <summary>Returns the CRC-32C of the start of a file.</summary>
+    public static uint ComputeChecksum(SafeFileHandle file, long length)
     {
         var buffer = new byte[BufferBytes];
         var checksum = Format;

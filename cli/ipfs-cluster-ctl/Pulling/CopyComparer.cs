@@ -10,45 +10,38 @@ namespace Cluster.Ctl.Pulling;
 /// entry that it returns lies outside of the root. For one use.
 /// </summary>
 /// <param name="root">The full path of the local directory.</param>
+/// <param name="tree">The stored directories.</param>
 /// <param name="state">The records of earlier pulls.</param>
 /// <param name="options">The options.</param>
 /// <param name="onProblem">Receives each path that must be left alone, with the reason.</param>
-internal sealed class CopyComparer(string root, CopyState state, CopyOptions options, Action<string, string> onProblem)
+internal sealed class CopyComparer(string root, RemoteTree tree, CopyState state, CopyOptions options, Action<string, string> onProblem)
 {
-    private static readonly Dictionary<string, CopyRecord> NoRecords = [];
-
-    /// <summary>The directories and the entries that may differ. Each directory comes before what is in it.</summary>
-    public List<CopyEntry> Entries { get; } = [];
+    /// <summary>The number of entries that are in memory together, and whose comparisons share requests.</summary>
+    private const int BatchEntries = 4096;
 
     /// <summary>The temporary files of pulls that were interrupted.</summary>
     public List<CopyEntry> Leftovers { get; } = [];
 
-    /// <summary>Whether the stored directory only stands for a single file, so that other local entries do not matter.</summary>
-    public bool IsSingleFile { get; init; }
+    /// <summary>The only entry of the stored directory, if that just stands for one file. Other local entries then do not matter.</summary>
+    public RemoteLink? SingleFile { get; init; }
+
+    public bool IsSingleFile => SingleFile is not null;
 
     /// <summary>Whether the local entries that the folder lacks are wanted as such, and not only for their removal.</summary>
     public bool IsDiff { get; init; }
 
+    /// <summary>Passes on the entries that may differ and the directories above them, each directory after what is in it.</summary>
     /// <exception cref="IOException">The local directory itself cannot be read.</exception>
-    public async Task CompareAsync(RemoteNode top, NodeSource source, CancellationToken cancellationToken)
+    public async Task CompareAsync(RemoteNode top, NodeSource source, Action<CopyEntry> onEntry, CancellationToken cancellationToken)
     {
-        Add(new(parent: null, "", top, LocalFiles.Find(root)), cancellationToken);
-        if (!IsSingleFile)
-            state.DropUnvisited();
-        List<FileJob> jobs = [];
-        foreach (var entry in Entries)
+        foreach (var batch in Walk(new(parent: null, "", top, LocalFiles.Find(root)), cancellationToken).Chunk(BatchEntries))
         {
-            if (entry is { Remote: { Kind: not NodeKind.Directory } remote, Local: { } local } && remote.LocalKind == local.Kind
-                && (remote.Kind == NodeKind.Symlink || remote.Size == local.Size))
-            {
-                if (remote.Digest is null)
-                    jobs.Add(new ComparisonJob(entry, GetFullPath(entry), reason => Block(entry, reason)));
-                else
-                    entry.HasSameContent = ReadDigest(entry, cancellationToken) == remote.Digest;
-            }
+            await CompareContentAsync(batch, source, cancellationToken);
+            Array.ForEach(batch, onEntry);
         }
 
-        await FileJob.RunAsync(jobs, source, NodeForm.Outline, cancellationToken);
+        if (!IsSingleFile)
+            state.DropUnvisited();
     }
 
     public string GetFullPath(CopyEntry entry) => GetFullPath(entry.Path);
@@ -97,37 +90,77 @@ internal sealed class CopyComparer(string root, CopyState state, CopyOptions opt
 
     private bool IsTrusted(CopyRecord? record, FileStamp? local) => !options.ReadsAll && record is not null && record.Stamp == local;
 
-    private void Add(CopyEntry entry, CancellationToken cancellationToken)
+    private Task CompareContentAsync(CopyEntry[] entries, NodeSource source, CancellationToken cancellationToken)
     {
-        Entries.Add(entry);
+        List<FileJob> jobs = [];
+        foreach (var entry in entries)
+        {
+            if (entry is { Remote: { Kind: not NodeKind.Directory } remote, Local: { } local } && remote.LocalKind == local.Kind
+                && (remote.Kind == NodeKind.Symlink || remote.Size == local.Size))
+            {
+                if (remote.Digest is null)
+                    jobs.Add(new ComparisonJob(entry, GetFullPath(entry), reason => Block(entry, reason)));
+                else
+                    entry.HasSameContent = ReadDigest(entry, cancellationToken) == remote.Digest;
+            }
+        }
 
+        return FileJob.RunAsync(jobs, source, NodeForm.Outline, cancellationToken);
+    }
+
+    /// <summary>Keeps only the names of the open directories in memory.</summary>
+    private IEnumerable<CopyEntry> Walk(CopyEntry top, CancellationToken cancellationToken)
+    {
+        var open = new Stack<(CopyEntry Directory, IEnumerator<CopyEntry> Children)>([(top, List(top).GetEnumerator())]);
+        while (open.TryPeek(out var current))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var entry = current.Children.MoveNext() ? current.Children.Current : open.Pop().Directory;
+            if (entry.IsDirectory && entry != current.Directory)
+            {
+                open.Push((entry, List(entry).GetEnumerator()));
+            }
+            else if (!IsSettled(entry))
+            {
+                entry.Parent?.HasWork = true;
+                yield return entry;
+            }
+        }
+    }
+
+    /// <summary>Returns whether a directory and all below it are as a pull would leave them.</summary>
+    private bool IsSettled(CopyEntry entry) =>
+        entry is { IsLocalDirectory: true, IsRemoteDirectory: true, HasWork: false, HasSameAttributes: true }
+        && state.FindDirectoryMode(entry.Path) == entry.Local!.Value.Mode;
+
+    /// <summary>Returns the entries of a directory, except for the files that are known to be equal.</summary>
+    private IEnumerable<CopyEntry> List(CopyEntry entry)
+    {
         // The files of a directory that only the copy has are of use if they may be removed, or may serve for a directory that was renamed.
         var listsLocal = entry.IsLocalDirectory && (entry.IsRemoteDirectory
-            || (!IsDiff && (entry.Remote is not null || options.Deletes || state.HasMarks || state.Records.ContainsKey(entry.Path))));
+            || (!IsDiff && (entry.Remote is not null || options.Deletes || state.HasMarks || state.Knows(entry.Path))));
         if (!listsLocal && !entry.IsRemoteDirectory)
-            return;
-        cancellationToken.ThrowIfCancellationRequested();
+            return [];
         try
         {
-            var remote = (entry.IsRemoteDirectory ? entry.Remote!.ListEntries() : [])
+            var remote = (!entry.IsRemoteDirectory ? [] : SingleFile is { } file && entry.Parent is null ? [file] : tree.List(entry.Remote!))
                 ?? throw new IOException("no reachable peer has a sound copy of the whole directory");
-            Merge(entry, remote, listsLocal ? LocalFiles.List(GetFullPath(entry)) : [], cancellationToken);
+            return Merge(entry, remote, listsLocal ? LocalFiles.List(GetFullPath(entry)) : []);
         }
         catch (Exception error) when (entry.Parent is not null && LocalFiles.ConcernsOneEntry(error))
         {
             Block(entry, LocalFiles.Describe(error));
+            return [];
         }
     }
 
     /// <summary>Goes through the names of both sides in their order.</summary>
-    private void Merge(
-        CopyEntry directory, List<(string Name, RemoteNode Node)> remote, List<LocalEntry> local, CancellationToken cancellationToken)
+    private IEnumerable<CopyEntry> Merge(CopyEntry directory, List<RemoteLink> remote, List<LocalEntry> local)
     {
         remote.Sort(static (first, second) => string.CompareOrdinal(first.Name, second.Name));
-        var records = directory.IsLocalDirectory ? state.Visit(directory.Path) : NoRecords;
+        var records = directory.IsLocalDirectory ? state.Visit(directory.Path) : [];
         var nextRemote = 0;
         var nextLocal = 0;
-        var recorded = records.ContainsKey(CopyState.OwnName) ? 1 : 0;
         while (nextRemote < remote.Count || nextLocal < local.Count)
         {
             var order = nextRemote == remote.Count ? 1
@@ -139,43 +172,38 @@ internal sealed class CopyComparer(string root, CopyState state, CopyOptions opt
             var isRepeated = false;
             for (; node is not null && nextRemote < remote.Count && remote[nextRemote].Name == name; nextRemote++)
                 isRepeated = true;
-            var record = found is null ? null : records.GetValueOrDefault(name);
-            recorded += record is null ? 0 : 1;
+            var record = found is not null && records.Remove(name, out var recorded) ? recorded : null;
             if (node is not null && !isRepeated && record?.Cid == node.Cid && IsTrusted(record, found?.Stamp))
                 continue;
             var entry = new CopyEntry(directory, name, node, found is { Error: null } ? found.Value.Stamp : null) { Record = record };
-            Examine(entry, isRepeated ? "the directory has several entries with this name" : found?.Error?.Text, cancellationToken);
+            if (Admit(entry, isRepeated ? "the directory has several entries with this name" : found?.Error?.Text))
+                yield return entry;
         }
 
-        if (recorded == records.Count)
-            return;
-        var names = local.Select(static entry => entry.Name).Append(CopyState.OwnName).ToHashSet();
-        foreach (var gone in records.Keys.Where(name => !names.Contains(name)).ToList())
-            state.IsChanged |= records.Remove(gone);
+        foreach (var gone in records.Keys)
+            state.SetRecord(directory.Path, gone, record: null);
     }
 
-    private void Examine(CopyEntry entry, string? error, CancellationToken cancellationToken)
+    /// <summary>Returns whether an entry takes part in the comparison.</summary>
+    private bool Admit(CopyEntry entry, string? error)
     {
         if (entry is { Remote: null, Local.Kind: FileKind.Regular or FileKind.Symlink } && LocalFiles.IsTemporary(entry.Name))
         {
             Leftovers.Add(entry);
-            return;
+            entry.Parent!.HasWork = true;
+            return false;
         }
 
         var isDirectory = entry.Remote is null ? entry.IsLocalDirectory : entry.IsRemoteDirectory;
         var isIgnored = entry.Remote is null && (IsSingleFile || (error is not null && !IsDiff && !options.Deletes));
-        if (isIgnored || (options.Filter.Rules.Count > 0 && options.Filter.IsIgnored(entry.Path, isDirectory)))
+        if (!isIgnored && !(options.Filter.Rules.Count > 0 && options.Filter.IsIgnored(entry.Path, isDirectory)))
         {
-            entry.Parent!.HasRemainder = true;
-        }
-        else if (((entry.Remote is null ? null : FindObstacle(entry.Name, entry.Remote)) ?? error) is { } reason)
-        {
-            entry.Parent!.HasRemainder = true;
+            if (((entry.Remote is null ? null : FindObstacle(entry.Name, entry.Remote)) ?? error) is not { } reason)
+                return true;
             Block(entry, reason);
         }
-        else
-        {
-            Add(entry, cancellationToken);
-        }
+
+        entry.Parent!.HasRemainder = true;
+        return false;
     }
 }

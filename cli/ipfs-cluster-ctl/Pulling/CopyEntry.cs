@@ -3,7 +3,7 @@ using Cluster.Ctl.Mirroring;
 
 namespace Cluster.Ctl.Pulling;
 
-/// <summary>A path of the copy: a directory on either side, or another entry that is not known to be equal on both.</summary>
+/// <summary>A path of the copy that is not known to be equal on both sides, or a directory above such a path.</summary>
 internal sealed class CopyEntry(CopyEntry? parent, string name, RemoteNode? remote, FileStamp? local)
 {
     public CopyEntry? Parent => parent;
@@ -14,7 +14,7 @@ internal sealed class CopyEntry(CopyEntry? parent, string name, RemoteNode? remo
     public string Path { get; } = parent is null ? "" : parent.GetChildPath(name);
 
     /// <summary>The entry of the folder; null if it has none.</summary>
-    public RemoteNode? Remote => remote;
+    public RemoteNode? Remote { get; } = remote;
 
     /// <summary>The entry on the disk; null if there is none.</summary>
     public FileStamp? Local { get; set; } = local;
@@ -40,11 +40,17 @@ internal sealed class CopyEntry(CopyEntry? parent, string name, RemoteNode? remo
     /// <summary>Whether the entries of a directory have been changed, which has altered its date.</summary>
     public bool IsEdited { get; set; }
 
-    public bool IsRemoteDirectory => remote is { Kind: NodeKind.Directory };
+    /// <summary>Whether something below a directory may differ.</summary>
+    public bool HasWork { get; set; }
+
+    /// <summary>Whether the comparison has found a directory on either side.</summary>
+    public bool IsDirectory { get; } = remote is { Kind: NodeKind.Directory } || local is { Kind: FileKind.Folder };
+
+    public bool IsRemoteDirectory => Remote is { Kind: NodeKind.Directory };
 
     public bool IsLocalDirectory => Local is { Kind: FileKind.Folder };
 
-    public bool HasSameAttributes => remote is not null && Local is { } stamp && remote.HasMode(stamp) && remote.HasDate(stamp);
+    public bool HasSameAttributes => Remote is not null && Local is { } stamp && Remote.HasMode(stamp) && Remote.HasDate(stamp);
 
     public string GetChildPath(string child) => Path.Length == 0 ? child : $"{Path}/{child}";
 }

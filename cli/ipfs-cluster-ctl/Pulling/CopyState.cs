@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Text;
 using Cluster.Ctl.Mirroring;
 using Cluster.Ctl.Platform;
@@ -16,49 +16,57 @@ namespace Cluster.Ctl.Pulling;
 /// </remarks>
 internal sealed class CopyState : IDisposable
 {
-    /// <summary>The name under which a directory has its own record among those of its files.</summary>
-    public const string OwnName = ".";
-
     private const int MarkBytes = 16;
 
     private readonly string? _path;
-    private readonly HashSet<UInt128> _marks = [];
-    private readonly HashSet<string> _visited = [];
-    private FileStream? _journal;
-    private Cid _savedRoot;
+    private readonly Dictionary<string, DirectoryRecords> _directories;
+    private readonly FileStream? _journal;
 
-    private CopyState(string? path) => _path = path;
+    /// <summary>The marks of the pulls that have not ended, in ascending order.</summary>
+    private readonly UInt128[] _marks;
+    private bool _isChanged;
 
-    /// <summary>The nodes of the version that was pulled last.</summary>
-    public Dictionary<Cid, RemoteNode> Nodes { get; private set; } = [];
+    private CopyState(string? path, FileStream? journal, UInt128[] marks)
+    {
+        _path = path;
+        _journal = journal;
+        _marks = marks;
+        var saved = path is null ? null : CopyStateCodec.Open(path);
+        _directories = saved?.Index.Directories ?? [];
+        Store = new(saved?.File, Path.GetDirectoryName(path));
+        Listings = saved?.Index.Listings.ToDictionary(static listing => listing.Cid) ?? [];
+        HasSavedRecords = _directories.Count > 0;
+    }
 
-    /// <summary>The records of the files, by the path of their directory and their name.</summary>
-    public Dictionary<string, Dictionary<string, CopyRecord>> Records { get; private set; } = [];
+    /// <summary>The place of the links and the records, and of all else that a run keeps for each file.</summary>
+    public ChunkStore Store { get; }
 
-    /// <summary>Whether a record differs from the saved ones.</summary>
-    public bool IsChanged { get; set; }
+    /// <summary>The listings of the version that was pulled last.</summary>
+    public Dictionary<Cid, Listing> Listings { get; }
+
+    public bool HasSavedRecords { get; }
 
     /// <summary>Whether a pull has not ended, so that it may have written files that have no record.</summary>
-    public bool HasMarks => _marks.Count > 0;
+    public bool HasMarks => _marks.Length > 0;
 
     /// <summary>The reason why it cannot be saved; null if it can, or if it was only read.</summary>
     public string? Error { get; private set; }
 
     /// <summary>Reads the state for a command that changes nothing.</summary>
-    public static CopyState Read(string? path) => new CopyState(path).Load();
+    public static CopyState Read(string? path) => new(path, journal: null, marks: []);
 
     /// <summary>Locks and reads the state.</summary>
     /// <exception cref="CommandException">Another pull is using it.</exception>
     public static CopyState Open(string? path)
     {
         if (path is null)
-            return new(path) { Error = "neither HOME nor XDG_CACHE_HOME is set." };
-        var state = new CopyState(path);
+            return new(path, journal: null, marks: []) { Error = "neither HOME nor XDG_CACHE_HOME is set." };
+        FileStream? journal = null;
         try
         {
             PrivateFolder.Create(Path.GetDirectoryName(path)!);
-            state._journal = new($"{path}.journal", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
-            state.ReadJournal(state._journal);
+            journal = new($"{path}.journal", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
+            return new(path, journal, ReadMarks(journal));
         }
         catch (IOException error) when (LocalFiles.IsLocked(error))
         {
@@ -66,44 +74,47 @@ internal sealed class CopyState : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            state.Error = error.Message;
+            return new(path, journal, marks: []) { Error = error.Message };
         }
-
-        return state.Load();
     }
 
-    /// <summary>Returns the records of a directory that still exists.</summary>
-    public Dictionary<string, CopyRecord> Visit(string directory)
-    {
-        _visited.Add(directory);
-        return Records.TryGetValue(directory, out var records) ? records : Records[directory] = [];
-    }
+    /// <summary>Returns whether a pull has looked into a directory.</summary>
+    public bool Knows(string directory) => _directories.ContainsKey(directory);
+
+    /// <summary>Returns the records of the files of a directory that still exists.</summary>
+    public Dictionary<string, CopyRecord> Visit(string directory) => Keep(directory).Read(Store);
+
+    /// <summary>Reads the records of all files, one directory at a time.</summary>
+    public IEnumerable<(string Directory, string Name, CopyRecord Record)> ListRecords() =>
+        _directories.SelectMany(directory => directory.Value.Read(Store).Select(file => (directory.Key, file.Key, file.Value)));
 
     /// <summary>Forgets the directories that a walk of the whole copy has not found.</summary>
     public void DropUnvisited()
     {
-        foreach (var directory in Records.Keys.Where(directory => !_visited.Contains(directory)).ToList())
-            IsChanged |= Records.Remove(directory);
+        foreach (var (path, directory) in _directories)
+        {
+            if (!directory.IsVisited)
+                DropDirectory(path);
+        }
     }
 
-    public void SetRecord(CopyEntry entry, CopyRecord? record)
+    public void DropDirectory(string path) => _isChanged |= _directories.Remove(path);
+
+    public void SetRecord(CopyEntry entry, CopyRecord? record) => SetRecord(entry.Parent!.Path, entry.Name, record);
+
+    public void SetRecord(string directory, string name, CopyRecord? record)
     {
-        if (record is null)
-            Visit(entry.Parent!.Path).Remove(entry.Name);
-        else
-            Visit(entry.Parent!.Path)[entry.Name] = record;
-        IsChanged = true;
+        Keep(directory).Set(Store, name, record);
+        _isChanged = true;
     }
 
-    /// <summary>Returns the mode that a pull has left a directory with; null if no pull is known to have had that directory.</summary>
-    public uint? FindDirectoryMode(string path) => Records.GetValueOrDefault(path)?.GetValueOrDefault(OwnName)?.Stamp.Mode;
+    /// <inheritdoc cref="DirectoryRecords.Mode"/>
+    public uint? FindDirectoryMode(string path) => _directories.GetValueOrDefault(path)?.Mode;
 
     public void RecordDirectory(string path, FileStamp stamp)
     {
-        if (FindDirectoryMode(path) == stamp.Mode)
-            return;
-        Visit(path)[OwnName] = new(Cid: default, stamp, Digest: 0);
-        IsChanged = true;
+        _isChanged |= FindDirectoryMode(path) != stamp.Mode;
+        Keep(path).Mode = stamp.Mode;
     }
 
     /// <summary>Notes that a pull is about to create a directory or to change its mode.</summary>
@@ -115,23 +126,31 @@ internal sealed class CopyState : IDisposable
     public void Mark(string path, UInt128 digest)
     {
         Span<byte> mark = stackalloc byte[MarkBytes];
-        BinaryPrimitives.WriteUInt128LittleEndian(mark, GetMark(path, digest));
+        MemoryMarshal.Write(mark, GetMark(path, digest));
         _journal?.Write(mark);
     }
 
     /// <summary>Returns whether a pull that has not ended has put some content at a path.</summary>
-    public bool IsMarked(string path, UInt128 digest) => _marks.Contains(GetMark(path, digest));
+    public bool IsMarked(string path, UInt128 digest) => _marks.AsSpan().BinarySearch(GetMark(path, digest)) >= 0;
 
-    /// <param name="root">The entry that has been pulled.</param>
+    /// <summary>Replaces the file in one step. No records can be read after that.</summary>
+    /// <param name="tree">The version that has been pulled.</param>
     /// <param name="isComplete">Whether every file that a pull has written now has its record, so that the marks are not needed.</param>
-    public void Save(RemoteNode root, bool isComplete)
+    public void Save(RemoteTree tree, bool isComplete)
     {
         if (_journal is null)
             return;
         try
         {
-            if (IsChanged || root.Cid != _savedRoot)
-                CopyStateCodec.Write(_path!, root, Records);
+            if (_isChanged || tree.IsChanged)
+            {
+                CopyStateCodec.Write($"{_path}.new", Store, tree.Top, _directories);
+
+                // Windows does not replace a file that is open.
+                Store.Dispose();
+                File.Move($"{_path}.new", _path!, overwrite: true);
+            }
+
             if (isComplete)
                 _journal.SetLength(0);
         }
@@ -141,25 +160,26 @@ internal sealed class CopyState : IDisposable
         }
     }
 
-    public void Dispose() => _journal?.Dispose();
+    public void Dispose()
+    {
+        Store.Dispose();
+        _journal?.Dispose();
+    }
 
     private static UInt128 GetMark(string path, UInt128 digest) => ContentDigest.Compute(Encoding.UTF8.GetBytes($"{path}/{digest}"));
 
-    private void ReadJournal(FileStream journal)
+    private static UInt128[] ReadMarks(FileStream journal)
     {
-        var marks = new byte[journal.Length - (journal.Length % MarkBytes)];
-        journal.ReadExactly(marks);
-        for (var offset = 0; offset < marks.Length; offset += MarkBytes)
-            _marks.Add(BinaryPrimitives.ReadUInt128LittleEndian(marks.AsSpan(offset)));
+        var marks = new UInt128[journal.Length / MarkBytes];
+        journal.ReadExactly(MemoryMarshal.AsBytes(marks.AsSpan()));
+        Array.Sort(marks);
+        return marks;
     }
 
-    private CopyState Load()
+    private DirectoryRecords Keep(string path)
     {
-        if (_path is null || CopyStateCodec.Read(_path) is not { } saved)
-            return this;
-        _savedRoot = saved.Root;
-        Nodes = saved.Nodes;
-        Records = saved.Records;
-        return this;
+        var directory = CollectionsMarshal.GetValueRefOrAddDefault(_directories, path, out _) ??= new();
+        directory.IsVisited = true;
+        return directory;
     }
 }

@@ -1,208 +1,132 @@
-using System.Security.Cryptography;
-using Cluster.Ctl.Commands;
 using Cluster.Ctl.Mirroring;
-using Ipld;
+using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Ctl.Pulling;
 
-/// <summary>The content of the file of a <see cref="CopyState"/>.</summary>
-internal sealed record SavedCopy(Cid Root, Dictionary<Cid, RemoteNode> Nodes, Dictionary<string, Dictionary<string, CopyRecord>> Records);
+/// <summary>The index of the file of a <see cref="CopyState"/>.</summary>
+/// <param name="Listings">The listings, each after those that it links, so that the last is the top.</param>
+/// <param name="Directories">The local directories by their paths.</param>
+internal sealed record SavedCopy(List<Listing> Listings, Dictionary<string, DirectoryRecords> Directories);
 
 /// <summary>
-/// Reads and writes the file of a <see cref="CopyState"/>. It has the number of its format, the nodes with each after those that it links,
-/// the records, and the SHA-256 of all that. It is streamed, because it takes about 200 bytes for each file of the copy.
+/// Reads and writes the file of a <see cref="CopyState"/>. It has the number of its format, the listings, the records of each directory,
+/// and a CRC-32C of all that. Reading it only notes where the links and the records are.
 /// </summary>
 internal static class CopyStateCodec
 {
-    private const int Format = 1;
+    private const int Format = 2;
     private const int BufferBytes = 64 << 10;
 
-    /// <summary>Returns null if the file is missing, unreadable, damaged or of another format.</summary>
-    public static SavedCopy? Read(string path)
+    /// <summary>Returns the open file with its index; null if it is missing, unreadable, damaged or of another format.</summary>
+    public static (SafeFileHandle File, SavedCopy Index)? Open(string path)
     {
+        FileStream? file = null;
+        SavedCopy? index = null;
         try
         {
-            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, BufferBytes);
-            return Read(file);
+            file = new(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, BufferBytes);
+            index = Read(file);
+            return index is null ? null : (file.SafeFileHandle, index);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             return null;
         }
+        finally
+        {
+            if (index is null)
+                file?.Dispose();
+        }
     }
 
-    /// <inheritdoc cref="Read(string)"/>
-    public static SavedCopy? Read(Stream file)
+    /// <summary>Writes a file and syncs it.</summary>
+    public static void Write(string path, ChunkStore store, Listing top, Dictionary<string, DirectoryRecords> directories)
     {
-        using var reader = new BinaryReader(file, System.Text.Encoding.UTF8, leaveOpen: true);
-        if (file.Length <= sizeof(int) + SHA256.HashSizeInBytes
-            || !Hash(file, file.Length - SHA256.HashSizeInBytes).AsSpan().SequenceEqual(reader.ReadBytes(SHA256.HashSizeInBytes)))
-        {
-            return null;
-        }
-
-        file.Position = 0;
-        if (reader.ReadInt32() != Format)
-            return null;
-        List<RemoteNode> nodes = [];
-        while (reader.ReadBoolean())
-            nodes.Add(ReadNode(reader, nodes));
-        Dictionary<string, Dictionary<string, CopyRecord>> directories = [];
-        for (var left = reader.ReadInt32(); left > 0; left--)
-        {
-            var path = reader.ReadString();
-            var count = reader.ReadInt32();
-            var records = directories[path] = new(count);
-            for (; count > 0; count--)
-                records[reader.ReadString()] = new(ReadCid(reader), ReadStamp(reader), ReadDigest(reader));
-        }
-
-        return new(nodes[^1].Cid, nodes.ToDictionary(static node => node.Cid), directories);
-    }
-
-    /// <summary>Replaces the file in one step.</summary>
-    public static void Write(string path, RemoteNode root, Dictionary<string, Dictionary<string, CopyRecord>> directories)
-    {
-        var temporary = $"{path}.new";
-        using (var file = new FileStream(temporary, FileMode.Create, FileAccess.ReadWrite, FileShare.None, BufferBytes))
-        {
-            Write(file, root, directories);
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(temporary, path, overwrite: true);
-    }
-
-    public static void Write(Stream file, RemoteNode root, Dictionary<string, Dictionary<string, CopyRecord>> directories)
-    {
-        using var writer = new BinaryWriter(file, System.Text.Encoding.UTF8, leaveOpen: true);
+        using var file = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.None, BufferBytes);
+        using var writer = new BinaryWriter(file);
         writer.Write(Format);
-        WriteNode(writer, root, []);
+        WriteListing(writer, store, top, []);
         writer.Write(false);
         writer.Write(directories.Count);
-        foreach (var (path, records) in directories)
+        foreach (var (name, directory) in directories)
         {
-            writer.Write(path);
-            writer.Write(records.Count);
-            foreach (var (name, record) in records)
+            writer.Write(name);
+            writer.Write7BitEncodedInt(directory.Mode is { } mode ? (int)mode + 1 : 0);
+            WriteChunk(writer, directory.Encode(store));
+        }
+
+        file.Flush();
+        writer.Write(TreeCache.ComputeChecksum(file.SafeFileHandle, file.Length));
+        file.Flush(flushToDisk: true);
+    }
+
+    private static SavedCopy? Read(FileStream file)
+    {
+        using var reader = new BinaryReader(file, System.Text.Encoding.UTF8, leaveOpen: true);
+        var length = file.Length - sizeof(uint);
+        if (length <= sizeof(int) || reader.ReadInt32() != Format)
+            return null;
+        file.Position = length;
+        if (reader.ReadUInt32() != TreeCache.ComputeChecksum(file.SafeFileHandle, length))
+            return null;
+        file.Position = sizeof(int);
+        List<Listing> listings = [];
+        while (reader.ReadBoolean())
+            listings.Add(ReadListing(reader, listings));
+        var count = reader.ReadInt32();
+        var directories = new Dictionary<string, DirectoryRecords>(count);
+        for (; count > 0; count--)
+        {
+            directories[reader.ReadString()] = new()
             {
-                writer.Write(name);
-                WriteBytes(writer, record.Cid.Bytes);
-                WriteStamp(writer, record.Stamp);
-                WriteDigest(writer, record.Digest);
-            }
+                Mode = reader.Read7BitEncodedInt() is > 0 and var mode ? (uint)mode - 1 : null,
+                Saved = SkipChunk(reader),
+            };
         }
 
-        writer.Write(Hash(file, file.Length));
+        return new(listings, directories);
     }
 
-    /// <summary>Hashes the start of a file, and leaves the position after it.</summary>
-    private static byte[] Hash(Stream file, long length)
+    /// <summary>Writes a listing unless it has been written, and returns its number.</summary>
+    private static int WriteListing(BinaryWriter writer, ChunkStore store, Listing listing, Dictionary<Listing, int> numbers)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var buffer = new byte[BufferBytes];
-        for (file.Position = 0; length > 0; length -= BufferBytes)
-        {
-            var part = buffer.AsSpan(0, (int)Math.Min(length, BufferBytes));
-            file.ReadExactly(part);
-            hash.AppendData(part);
-        }
-
-        return hash.GetHashAndReset();
-    }
-
-    /// <summary>Writes a node unless it has been written, and returns its number.</summary>
-    private static int WriteNode(BinaryWriter writer, RemoteNode node, Dictionary<RemoteNode, int> numbers)
-    {
-        if (numbers.TryGetValue(node, out var number))
+        if (numbers.TryGetValue(listing, out var number))
             return number;
-        var linked = node.Links.Length == 0 ? [] : new int[node.Links.Length];
-        for (var index = 0; index < linked.Length; index++)
-            linked[index] = WriteNode(writer, node.Links[index].Node, numbers);
+        var below = Array.ConvertAll(listing.Below, each => WriteListing(writer, store, each, numbers));
         writer.Write(true);
-        WriteBytes(writer, node.Cid.Bytes);
-        writer.Write((byte)node.Kind);
-        writer.Write7BitEncodedInt64(node.Size);
-        writer.Write7BitEncodedInt(node.Mode is { } mode ? (int)mode + 1 : 0);
-        writer.Write(node.Modified is not null);
-        if (node.Modified is { } time)
-            WriteTime(writer, time);
-        writer.Write(node.Digest is not null);
-        if (node.Digest is { } digest)
-            WriteDigest(writer, digest);
-        WriteBytes(writer, node.LinkTarget);
-        writer.Write7BitEncodedInt(linked.Length);
-        for (var index = 0; index < linked.Length; index++)
-        {
-            // A name that is not UTF-8 must not come back as another one.
-            writer.Write(node.Links[index].Name is not null);
-            WriteBytes(writer, FileNameText.ToBytes(node.Links[index].Name ?? ""));
-            writer.Write7BitEncodedInt(linked[index]);
-        }
-
-        return numbers[node] = numbers.Count;
+        writer.WriteCid(listing.Cid);
+        writer.Write(listing.HasGaps);
+        writer.Write7BitEncodedInt(listing.LinkCount);
+        WriteChunk(writer, store.Read(listing.Links));
+        writer.Write7BitEncodedInt(below.Length);
+        foreach (var each in below)
+            writer.Write7BitEncodedInt(each);
+        return numbers[listing] = numbers.Count;
     }
 
-    private static RemoteNode ReadNode(BinaryReader reader, List<RemoteNode> earlier)
+    private static Listing ReadListing(BinaryReader reader, List<Listing> earlier)
     {
-        var node = new RemoteNode(ReadCid(reader))
+        var listing = new Listing(reader.ReadCid())
         {
-            Kind = (NodeKind)reader.ReadByte(),
-            Size = reader.Read7BitEncodedInt64(),
-            Mode = reader.Read7BitEncodedInt() is > 0 and var mode ? (uint)mode - 1 : null,
-            Modified = reader.ReadBoolean() ? ReadTime(reader) : null,
-            Digest = reader.ReadBoolean() ? ReadDigest(reader) : null,
-            LinkTarget = ReadBytes(reader),
+            HasGaps = reader.ReadBoolean(),
+            LinkCount = reader.Read7BitEncodedInt(),
+            Links = SkipChunk(reader),
+            Below = reader.Read7BitEncodedInt() is > 0 and var count ? new Listing[count] : [],
         };
-        if (reader.Read7BitEncodedInt() is > 0 and var count)
-            node.Links = new (string?, RemoteNode)[count];
-        for (var index = 0; index < node.Links.Length; index++)
-        {
-            var hasName = reader.ReadBoolean();
-            var name = FileNameText.FromBytes(ReadBytes(reader));
-            node.Links[index] = (hasName ? name : null, earlier[reader.Read7BitEncodedInt()]);
-        }
-
-        return node;
+        for (var index = 0; index < listing.Below.Length; index++)
+            listing.Below[index] = earlier[reader.Read7BitEncodedInt()];
+        return listing;
     }
 
-    private static void WriteStamp(BinaryWriter writer, FileStamp stamp)
-    {
-        writer.Write((byte)stamp.Kind);
-        writer.Write((ushort)stamp.Mode);
-        writer.Write7BitEncodedInt64(stamp.Size);
-        WriteTime(writer, stamp.Modified);
-        WriteTime(writer, stamp.Changed);
-        writer.Write(stamp.Inode);
-    }
-
-    private static FileStamp ReadStamp(BinaryReader reader) => new(
-        (FileKind)reader.ReadByte(), reader.ReadUInt16(), reader.Read7BitEncodedInt64(), ReadTime(reader), ReadTime(reader),
-        reader.ReadUInt64());
-
-    private static void WriteTime(BinaryWriter writer, FileTime time)
-    {
-        writer.Write(time.Seconds);
-        writer.Write(time.Nanoseconds);
-    }
-
-    private static FileTime ReadTime(BinaryReader reader) => new(reader.ReadInt64(), reader.ReadUInt32());
-
-    private static void WriteDigest(BinaryWriter writer, UInt128 digest)
-    {
-        writer.Write((ulong)(digest >> 64));
-        writer.Write((ulong)digest);
-    }
-
-    private static UInt128 ReadDigest(BinaryReader reader) => new(reader.ReadUInt64(), reader.ReadUInt64());
-
-    private static void WriteBytes(BinaryWriter writer, ReadOnlySpan<byte> bytes)
+    private static void WriteChunk(BinaryWriter writer, byte[] bytes)
     {
         writer.Write7BitEncodedInt(bytes.Length);
         writer.Write(bytes);
     }
 
-    private static byte[] ReadBytes(BinaryReader reader) => reader.ReadBytes(reader.Read7BitEncodedInt());
-
-    private static Cid ReadCid(BinaryReader reader) => ReadBytes(reader) is [_, ..] bytes ? Cid.FromBytes(bytes) : default;
+    private static Chunk SkipChunk(BinaryReader reader)
+    {
+        var length = reader.Read7BitEncodedInt();
+        return new(reader.BaseStream.Seek(length, SeekOrigin.Current) - length, length);
+    }
 }

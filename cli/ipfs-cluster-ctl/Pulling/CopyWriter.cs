@@ -15,42 +15,36 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
     private const uint OwnerMayEdit = 0b011_000_000;
     private const string ChangedMeanwhile = "it has changed during the pull, or this file system takes another name for the same";
 
-    /// <summary>For each wanted CID, a local file that has it.</summary>
-    private readonly Dictionary<Cid, (string Path, CopyRecord Record)> _twins = [];
-
-    /// <summary>The removals that wait, by their paths, because a renamed file can be moved instead of being fetched.</summary>
-    private readonly Dictionary<string, CopyEntry> _movable = [];
+    private readonly TwinIndex _twins = new(state.Store, plan.Codec);
     private readonly Dictionary<CopyEntry, uint> _unlockedModes = [];
 
     public Action OnProgress { get; init; } = static () => { };
 
     public async Task WriteAsync(NodeSource source, CancellationToken cancellationToken)
     {
-        var files = plan.Writes.FindAll(static entry => entry.Remote!.Kind == NodeKind.File);
         try
         {
-            RemoveLeftovers(files);
-            FindTwins(files);
+            RemoveLeftovers();
+            _twins.Search(plan.Files, state);
             var later = RemoveUnneeded(cancellationToken);
 
             // Without the root nothing can be pulled, so its failure ends the pull.
-            if (plan.Writes is [{ Parent: null } root, ..])
+            if (plan.NewDirectories is [{ Parent: null } root, ..])
                 CreateDirectory(root);
-            var directories = plan.Writes.Where(static entry => entry is { IsRemoteDirectory: true, Parent: not null });
-            ForEach(directories, CreateDirectory, cancellationToken);
+            ForEach(plan.NewDirectories.Where(static entry => entry.Parent is not null), CreateDirectory, cancellationToken);
             ForEach(plan.Adoptions, entry => Adopt(entry, cancellationToken), cancellationToken);
 
             // Twins come first, because a fetched file may replace one.
-            List<CopyEntry> absent = [];
-            ForEach(files, entry => absent.AddRange(TryTwin(entry, cancellationToken) ? [] : [entry]), cancellationToken);
+            var absent = _twins.IsEmpty ? plan.Files : UseTwins(cancellationToken);
             await FileJob.RunAsync(CreateJobs(absent, cancellationToken), source, NodeForm.Unspecified, cancellationToken);
-            ForEach(plan.Writes.Where(static entry => entry.Remote!.Kind == NodeKind.Symlink), CreateLink, cancellationToken);
-            ForEach(later.Where(static entry => entry.Local is not null), Remove, cancellationToken);
+            ForEach(plan.Links, CreateLink, cancellationToken);
+            var unmoved = later.Where(entry => entry.IsDirectory || _twins.Find(entry.Record!.Cid)?.Removal is not null);
+            ForEach(unmoved, Remove, cancellationToken);
         }
         finally
         {
             // An entry changes the date of its directory, and a directory may be read-only, so these come last and from the bottom up.
-            foreach (var directory in Enumerable.Reverse(comparer.Entries).Where(static entry => entry.IsLocalDirectory))
+            foreach (var directory in plan.Directories.Where(static entry => entry.IsLocalDirectory))
                 Try(directory, CompleteDirectory);
         }
     }
@@ -82,46 +76,40 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
         Path.Join(comparer.GetFullPath(entry.Parent!), LocalFiles.GetTemporaryName(entry.Name));
 
     /// <summary>Keeps the temporary files that will be continued.</summary>
-    private void RemoveLeftovers(List<CopyEntry> files)
+    private void RemoveLeftovers()
     {
         if (comparer.Leftovers.Count == 0 || comparer.IsSingleFile)
             return;
-        var needed = files.Select(GetTemporaryPath).ToHashSet();
-        foreach (var leftover in comparer.Leftovers)
-        {
-            if (!needed.Contains(Path.Join(comparer.GetFullPath(leftover.Parent!), leftover.Name)))
-                Try(leftover, entry => File.Delete(BeginEdit(entry)));
-        }
+        var unneeded = comparer.Leftovers.ToDictionary(static leftover => (leftover.Parent, leftover.Name));
+        foreach (var file in plan.Files)
+            unneeded.Remove((file.Parent, LocalFiles.GetTemporaryName(file.Name)));
+        foreach (var leftover in unneeded.Values)
+            Try(leftover, entry => File.Delete(BeginEdit(entry)));
     }
 
-    private void FindTwins(List<CopyEntry> files)
+    /// <summary>
+    /// Removes entries before others are written, which frees their space and their names. Returns those that must wait, because a renamed
+    /// file can be moved instead of being fetched.
+    /// </summary>
+    private EntryList RemoveUnneeded(CancellationToken cancellationToken)
     {
-        var wanted = files.Select(static entry => entry.Remote!.Cid).ToHashSet();
-        foreach (var (directory, records) in wanted.Count > 0 ? state.Records : [])
+        var later = plan.CreateList();
+        HashSet<CopyEntry> waitingDirectories = [];
+        ForEach(plan.Removals, RemoveOrHold, cancellationToken);
+        return later;
+
+        void RemoveOrHold(CopyEntry entry)
         {
-            foreach (var (name, record) in records)
+            if (entry.IsDirectory ? waitingDirectories.Contains(entry) : !IsInTheWay(entry) && _twins.TryHold(entry))
             {
-                if (wanted.Contains(record.Cid))
-                    _twins[record.Cid] = (directory.Length == 0 ? name : $"{directory}/{name}", record);
+                later.Add(entry);
+                waitingDirectories.Add(entry.Parent!);
+            }
+            else
+            {
+                Remove(entry);
             }
         }
-    }
-
-    /// <summary>Removes entries before others are written, which frees their space and their names. Returns those that must wait.</summary>
-    private List<CopyEntry> RemoveUnneeded(CancellationToken cancellationToken)
-    {
-        HashSet<CopyEntry> waiting = [];
-        foreach (var entry in plan.Removals)
-        {
-            var isTwin = entry.Record is { } record && _twins.GetValueOrDefault(record.Cid).Path == entry.Path && !IsInTheWay(entry);
-            if (isTwin)
-                _movable[entry.Path] = entry;
-            if (isTwin || waiting.Contains(entry))
-                waiting.UnionWith([entry, entry.Parent!]);
-        }
-
-        ForEach(plan.Removals.Where(entry => !waiting.Contains(entry)), Remove, cancellationToken);
-        return plan.Removals.FindAll(waiting.Contains);
 
         static bool IsInTheWay(CopyEntry entry) =>
             entry.Remote is not null || (!entry.Parent!.IsRemoteDirectory && IsInTheWay(entry.Parent));
@@ -168,7 +156,7 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
     {
         counts.Removed += entry.IsLocalDirectory ? 0 : 1;
         entry.Local = null;
-        state.Records.Remove(entry.Path);
+        state.DropDirectory(entry.Path);
         state.SetRecord(entry, null);
     }
 
@@ -226,10 +214,24 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
         Record(entry, LocalFiles.Find(path), digest, error);
     }
 
+    /// <summary>Returns the files that must still be fetched.</summary>
+    private EntryList UseTwins(CancellationToken cancellationToken)
+    {
+        var absent = plan.CreateList();
+        ForEach(plan.Files, UseTwin, cancellationToken);
+        return absent;
+
+        void UseTwin(CopyEntry entry)
+        {
+            if (!TryTwin(entry, cancellationToken))
+                absent.Add(entry);
+        }
+    }
+
     /// <summary>Moves or copies a local file that has the wanted CID. Returns false if there is none that can be trusted.</summary>
     private bool TryTwin(CopyEntry entry, CancellationToken cancellationToken)
     {
-        if (!_twins.TryGetValue(entry.Remote!.Cid, out var twin))
+        if (_twins.Find(entry.Remote!.Cid) is not { } twin)
             return false;
         var path = comparer.GetFullPath(twin.Path);
         var temporary = GetTemporaryPath(entry);
@@ -243,10 +245,11 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
 
             BeginEdit(entry);
             File.Delete(temporary);
-            if (_movable.Remove(twin.Path, out var removed))
+            if (twin.Removal is { } removed)
             {
                 File.Move(BeginEdit(removed), temporary, overwrite: true);
                 NoteRemoval(removed);
+                _twins.Remove(entry.Remote.Cid);
             }
             else
             {
@@ -259,13 +262,13 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
             return false;
         }
 
-        if (Place(entry, twin.Record.Digest) is { } record)
-            _twins[entry.Remote.Cid] = (entry.Path, record);
+        if (Place(entry, twin.Record.Digest) is { Cid.IsDefined: true } record && _twins.Find(record.Cid)?.Removal is null)
+            _twins.Set(new(entry.Path, record, Removal: null));
         return true;
     }
 
     /// <summary>Makes each temporary file only when its turn has come.</summary>
-    private IEnumerable<FileJob> CreateJobs(List<CopyEntry> files, CancellationToken cancellationToken)
+    private IEnumerable<FileJob> CreateJobs(EntryList files, CancellationToken cancellationToken)
     {
         foreach (var entry in files)
         {

@@ -21,28 +21,33 @@ internal sealed class DirectoryCopy(NodeSource source, string[] path, string roo
     /// <summary>Lists the paths that differ, as changes from the pin to the directory.</summary>
     public async Task<List<FolderDifference>> DiffAsync(CancellationToken cancellationToken)
     {
-        var (comparer, _) = await CompareAsync(isDiff: true, cancellationToken);
+        var (comparer, _, top) = await ReadTreeAsync(isDiff: true, cancellationToken);
         HashSet<CopyEntry> differing = [];
         List<FolderDifference> differences = [];
-        foreach (var entry in Enumerable.Reverse(comparer.Entries))
+        await comparer.CompareAsync(top, source, Add, cancellationToken);
+
+        // A directory comes directly before what is in it.
+        return [.. differences.OrderBy(static each => each.Path == "." ? "" : each.Path.Replace('/', '\0'), StringComparer.Ordinal)];
+
+        void Add(CopyEntry entry)
         {
+            var differsBelow = differing.Remove(entry);
             var isShown = entry is { IsBlocked: false, Parent: null or { IsLocalDirectory: true, IsRemoteDirectory: true } };
-            var difference = isShown ? Describe(entry, differsBelow: differing.Contains(entry)) : null;
+            var difference = isShown ? Describe(entry, differsBelow) : null;
             if (difference is not null)
                 differences.Add(difference);
-            if (entry.Parent is not null && (difference is not null || differing.Contains(entry)))
+            if (entry.Parent is not null && (difference is not null || differsBelow))
                 differing.Add(entry.Parent);
         }
-
-        differences.Reverse();
-        return differences;
     }
 
     /// <summary>Brings the directory up to date. After a dry run, it returns the changes that it would have made.</summary>
     public async Task<List<FolderDifference>> PullAsync(CancellationToken cancellationToken)
     {
-        var (comparer, top) = await CompareAsync(isDiff: false, cancellationToken);
-        var plan = PullPlan.Create(comparer, state, options, cancellationToken);
+        var (comparer, tree, top) = await ReadTreeAsync(isDiff: false, cancellationToken);
+        var plan = new PullPlan(comparer, state, options);
+        await comparer.CompareAsync(top, source, entry => plan.Add(entry, cancellationToken), cancellationToken);
+        plan.Complete();
         Counts.Surplus = plan.SurplusCount;
         if (options.IsDryRun)
             return Preview(plan);
@@ -52,7 +57,7 @@ internal sealed class DirectoryCopy(NodeSource source, string[] path, string roo
         }
         finally
         {
-            state.Save(top, isComplete: !comparer.IsSingleFile || !state.HasMarks);
+            state.Save(tree, isComplete: !comparer.IsSingleFile || !state.HasMarks);
         }
 
         return [];
@@ -83,12 +88,11 @@ internal sealed class DirectoryCopy(NodeSource source, string[] path, string roo
 
     private List<FolderDifference> Preview(PullPlan plan)
     {
-        var removed = plan.Removals.ToHashSet();
         List<FolderDifference> changes =
         [
             .. plan.Removals.Select(static entry => Create(entry, DifferenceKind.Removed, entry.Local!.Value.Kind)),
-            .. plan.Writes.Select(entry =>
-                Create(entry, entry.Local is null || removed.Contains(entry) ? DifferenceKind.Added : DifferenceKind.Changed,
+            .. plan.NewDirectories.Concat(plan.Files).Concat(plan.Links).Select(static entry =>
+                Create(entry, entry.Local is null || entry.IsDirectory ? DifferenceKind.Added : DifferenceKind.Changed,
                     entry.Remote!.LocalKind)),
             .. plan.Adoptions.Where(static entry => !entry.HasSameAttributes)
                 .Select(static entry => Create(entry, DifferenceKind.Changed, entry.Remote!.LocalKind, attributesOnly: true)),
@@ -100,20 +104,20 @@ internal sealed class DirectoryCopy(NodeSource source, string[] path, string roo
         return [.. changes.OrderBy(static change => change.Path, StringComparer.Ordinal)];
     }
 
-    private async Task<(CopyComparer Comparer, RemoteNode Top)> CompareAsync(bool isDiff, CancellationToken cancellationToken)
+    private async Task<(CopyComparer Comparer, RemoteTree Tree, RemoteNode Top)> ReadTreeAsync(
+        bool isDiff, CancellationToken cancellationToken)
     {
-        var top = await new RemoteTree(source, state.Nodes).ReadAsync(path, cancellationToken)
+        var tree = new RemoteTree(source, state.Store, state.Listings);
+        var top = await tree.ReadAsync(path, cancellationToken)
             ?? throw new CommandException(string.Empty, $"this version has no \"{string.Join('/', path)}\". \"folder versions\" finds it.");
         var isSingleFile = top.Kind != NodeKind.Directory;
         if (isSingleFile && path.Length == 0)
             throw new CommandException(string.Empty, $"{source.Pin} is not a directory. Save it with \"get\".");
-        var directory = isSingleFile ? new RemoteNode(default) { Kind = NodeKind.Directory, Links = [(path[^1], top)] } : top;
-        var comparer = new CopyComparer(root, state, options, (entry, reason) => Problems.Add((entry, reason)))
+        var comparer = new CopyComparer(root, tree, state, options, (entry, reason) => Problems.Add((entry, reason)))
         {
-            IsSingleFile = isSingleFile,
+            SingleFile = isSingleFile ? new(path[^1], IsTable: false, top) : null,
             IsDiff = isDiff,
         };
-        await comparer.CompareAsync(directory, source, cancellationToken);
-        return (comparer, top);
+        return (comparer, tree, isSingleFile ? new(default, parent: null) { Kind = NodeKind.Directory } : top);
     }
 }

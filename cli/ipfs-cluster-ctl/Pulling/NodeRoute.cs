@@ -8,16 +8,8 @@ internal class NodeRoute(Cid cid, NodeRoute? parent)
     public Cid Cid => cid;
 
     /// <summary>A block that links it; null for the root.</summary>
-    public NodeRoute? Parent { get; private set; } = parent;
+    public NodeRoute? Parent { get; } = parent;
 
     /// <summary>The number of blocks above it.</summary>
-    public int Depth { get; private set; } = GetDepth(parent);
-
-    public void Attach(NodeRoute? above)
-    {
-        Parent = above;
-        Depth = GetDepth(above);
-    }
-
-    private static int GetDepth(NodeRoute? parent) => parent is null ? 0 : parent.Depth + 1;
+    public int Depth { get; } = parent is null ? 0 : parent.Depth + 1;
 }

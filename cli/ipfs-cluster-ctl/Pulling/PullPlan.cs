@@ -9,46 +9,65 @@ internal sealed class PullPlan
     private readonly CopyState _state;
     private readonly CopyOptions _options;
 
-    private PullPlan(CopyComparer comparer, CopyState state, CopyOptions options)
+    public PullPlan(CopyComparer comparer, CopyState state, CopyOptions options)
     {
         _comparer = comparer;
         _state = state;
         _options = options;
+        Removals = CreateList();
+        Files = CreateList();
+        Links = CreateList();
+        Adoptions = CreateList();
     }
 
-    /// <summary>The local entries to remove, each directory after what is in it. A file that replaces a file needs no removal.</summary>
-    public List<CopyEntry> Removals { get; } = [];
+    public EntryCodec Codec { get; } = new();
 
-    /// <summary>The directories, files and links to make, each directory before what is in it.</summary>
-    public List<CopyEntry> Writes { get; } = [];
+    /// <summary>The directories of either side that differ or have a step below them, each after those in it.</summary>
+    public List<CopyEntry> Directories { get; } = [];
+
+    /// <summary>The directories to make, each before those in it.</summary>
+    public List<CopyEntry> NewDirectories { get; } = [];
+
+    /// <summary>The local entries to remove, each directory after what is in it. A file that replaces a file needs no removal.</summary>
+    public EntryList Removals { get; }
+
+    /// <summary>The files to write.</summary>
+    public EntryList Files { get; }
+
+    /// <summary>The symbolic links to make.</summary>
+    public EntryList Links { get; }
 
     /// <summary>The files and links that have the right content, and may lack their modes, dates or records.</summary>
-    public List<CopyEntry> Adoptions { get; } = [];
+    public EntryList Adoptions { get; }
 
     /// <summary>The number of files that a pull has written and the folder no longer has, which stay without <c>--delete</c>.</summary>
     public int SurplusCount { get; private set; }
 
-    public static PullPlan Create(CopyComparer comparer, CopyState state, CopyOptions options, CancellationToken cancellationToken)
-    {
-        var plan = new PullPlan(comparer, state, options);
-        foreach (var entry in Enumerable.Reverse(comparer.Entries))
-        {
-            if (state.HasMarks)
-                plan.RecoverRecord(entry, cancellationToken);
-            plan.DecideOnMode(entry);
-            if (entry is { Parent: { } parent, Local: not null } && !plan.DecideOnLocal(entry, cancellationToken))
-                parent.HasRemainder = true;
-        }
+    public EntryList CreateList() => new(_state.Store, Codec);
 
-        foreach (var entry in comparer.Entries)
+    /// <summary>Decides on an entry. A directory must come after what is in it.</summary>
+    public void Add(CopyEntry entry, CancellationToken cancellationToken)
+    {
+        if (_state.HasMarks)
+            RecoverRecord(entry, cancellationToken);
+        DecideOnMode(entry);
+        if (entry is { Parent: { } parent, Local: not null } && !DecideOnLocal(entry, cancellationToken))
+            parent.HasRemainder = true;
+        if (entry.IsDirectory)
+            Directories.Add(entry);
+        if (entry is { IsBlocked: false, Remote.Kind: not NodeKind.Directory and var kind })
+            (entry.HasSameContent ? Adoptions : kind == NodeKind.File ? Files : Links).Add(entry);
+    }
+
+    /// <summary>Ends the plan, and takes back the steps below the directories that are left alone.</summary>
+    public void Complete()
+    {
+        foreach (var entry in Enumerable.Reverse(Directories))
         {
             entry.IsBlocked |= entry.Parent is { IsBlocked: true };
-            if (entry is { IsBlocked: false, Remote: not null } && !(entry.IsRemoteDirectory && entry.IsLocalDirectory))
-                (entry.HasSameContent ? plan.Adoptions : plan.Writes).Add(entry);
+            if (entry is { IsBlocked: false, IsRemoteDirectory: true, IsLocalDirectory: false })
+                NewDirectories.Add(entry);
         }
-
-        plan.Removals.RemoveAll(static entry => entry.IsBlocked);
-        return plan;
     }
 
     /// <summary>Gives a record to a file or a directory that a pull has written before it was killed.</summary>

@@ -20,8 +20,8 @@ internal enum NodeKind : byte
     Other,
 }
 
-/// <summary>An entry of a folder without the bytes of its file. Entries with the same CID share one node.</summary>
-internal sealed class RemoteNode(Cid cid) : NodeRoute(cid, parent: null)
+/// <summary>An entry of a folder without the bytes of its file.</summary>
+internal sealed class RemoteNode(Cid cid, NodeRoute? parent) : NodeRoute(cid, parent)
 {
     private const uint ModeBits = 0b111_111_111_111;
     private const uint SetIdBits = 0b110_000_000_000;
@@ -40,12 +40,6 @@ internal sealed class RemoteNode(Cid cid) : NodeRoute(cid, parent: null)
 
     public byte[] LinkTarget { get; set; } = [];
 
-    /// <summary>The links of a directory. A further table has the name null.</summary>
-    public (string? Name, RemoteNode Node)[] Links { get; set; } = [];
-
-    /// <summary>Whether it belongs to the version that is being read, so that its route is valid.</summary>
-    public bool IsAttached { get; set; }
-
     public FileKind LocalKind => Kind switch
     {
         NodeKind.Directory => FileKind.Folder,
@@ -57,41 +51,22 @@ internal sealed class RemoteNode(Cid cid) : NodeRoute(cid, parent: null)
     public uint? LocalMode => OperatingSystem.IsWindows() || Kind == NodeKind.Symlink ? null
         : Kind == NodeKind.File ? Mode & ~SetIdBits : Mode;
 
-    /// <summary>Takes in the response of the peer.</summary>
-    /// <param name="outline">The outline of its block.</param>
-    /// <param name="getNode">Returns the node of a linked block.</param>
-    public void Describe(ContentNode outline, Func<Cid, RemoteNode> getNode)
+    /// <summary>Takes in the outline of its block. For a directory it returns the links, whose targets are unread.</summary>
+    public List<RemoteLink>? Describe(ContentNode outline)
     {
         if (outline.Missing)
-            return;
+            return null;
         try
         {
-            Kind = FileNode.Parse(Cid, outline.Block.ToByteArray()) is { } node ? Describe(node, outline, getNode) : NodeKind.Other;
+            var node = FileNode.Parse(Cid, outline.Block.ToByteArray());
+            Kind = node is null ? NodeKind.Other : Describe(node, outline);
+            return Kind == NodeKind.Directory ? [.. node!.ListEntries().Select(entry => CreateLink(entry.Link, entry.Name))] : null;
         }
         catch (Exception error) when (error is IpldDecodeException or InvalidDataException or OverflowException)
         {
             Kind = NodeKind.Other;
+            return null;
         }
-    }
-
-    /// <summary>Lists the entries of a directory; null if one of its tables could not be read.</summary>
-    public List<(string Name, RemoteNode Node)>? ListEntries()
-    {
-        var entries = new List<(string, RemoteNode)>(Links.Length);
-        for (var tables = new Stack<RemoteNode>([this]); tables.TryPop(out var table);)
-        {
-            if (table.Kind != NodeKind.Directory)
-                return null;
-            foreach (var (name, node) in table.Links)
-            {
-                if (name is null)
-                    tables.Push(node);
-                else
-                    entries.Add((name, node));
-            }
-        }
-
-        return entries;
     }
 
     /// <summary>Returns whether a local entry has the stored mode, if there is one.</summary>
@@ -101,7 +76,9 @@ internal sealed class RemoteNode(Cid cid) : NodeRoute(cid, parent: null)
     public bool HasDate(FileStamp local) => Modified is not { } stored || (stored.Seconds == local.Modified.Seconds
         && (OperatingSystem.IsWindows() ? stored.Nanoseconds / 100 * 100 : stored.Nanoseconds) == local.Modified.Nanoseconds);
 
-    private NodeKind Describe(FileNode node, ContentNode outline, Func<Cid, RemoteNode> getNode)
+    private RemoteLink CreateLink(DagPbLink link, string? name) => new(name ?? link.Name, IsTable: name is null, new(link.Cid, this));
+
+    private NodeKind Describe(FileNode node, ContentNode outline)
     {
         Mode = node.Fields.Mode & ModeBits;
         if (node.Fields.Mtime is (var seconds, null or < 1_000_000_000) time)
@@ -113,7 +90,6 @@ internal sealed class RemoteNode(Cid cid) : NodeRoute(cid, parent: null)
                 Digest = node.Links.Count == 0 ? ContentDigest.FromSha256(outline.OmittedSha256.Span) : null;
                 return NodeKind.File;
             case { IsDirectory: true }:
-                Links = [.. node.ListEntries().Select(entry => (entry.Name, getNode(entry.Link.Cid)))];
                 return NodeKind.Directory;
             case { IsSymbolicLink: true, Data.IsEmpty: false } when !node.Data.Span.Contains((byte)0):
                 LinkTarget = node.Data.ToArray();

@@ -368,15 +368,81 @@ public sealed class PullTests : IDisposable
     {
         await PullAsync(_peer.Directory(("a", _peer.File(CreateBytes(300))), ("b", _peer.Link("a")), ("c\udcff", _peer.Directory())));
         var saved = File.ReadAllBytes(StatePath);
-        var state = CopyStateCodec.Read(new MemoryStream(saved))!;
-        using var again = new MemoryStream();
-        CopyStateCodec.Write(again, state.Nodes[state.Root], state.Records);
 
-        Assert.Equal(saved, again.ToArray());
+        Fuzz(saved);
         FuzzRunner.Run(Fuzz, [saved], 2000, 151);
 
-        void Fuzz(ReadOnlySpan<byte> data) =>
-            Assert.Equal(data.SequenceEqual(saved), CopyStateCodec.Read(new MemoryStream(data.ToArray())) is not null);
+        void Fuzz(ReadOnlySpan<byte> data)
+        {
+            File.WriteAllBytes(StatePath, data);
+            using var state = CopyState.Read(StatePath);
+            Assert.Equal(data.SequenceEqual(saved) ? ["a", "b"] : [], state.ListRecords().Select(static file => file.Name).Order());
+        }
+    }
+
+    [Fact]
+    public async Task A_tree_of_many_batches_is_pulled_and_renamed_in_both_directions_without_its_content()
+    {
+        var directories = Enumerable.Range(0, 9).Select(outer => ($"{outer}", _peer.Directory(
+            [.. Enumerable.Range(0, 1000).Select(inner => ($"{inner}", _peer.File($"{outer}/{inner}")))]))).ToArray();
+        var tree = _peer.Directory(directories);
+        Assert.Equal(9000, (await PullAsync(_peer.Directory(("m", tree)))).Counts.New);
+        var inode = FileStamp.Read($"{Copy}/m/8/999").Stamp.Inode;
+
+        foreach (var name in (string[])["z", "a"])
+        {
+            var pull = await PullAsync(_peer.Directory((name, tree)), Deleting);
+
+            Assert.Equal((9000, 9000, 0, 1), (pull.Counts.New, pull.Counts.Removed, pull.Problems.Count, _peer.Sent.Count));
+            Assert.Equal(inode, FileStamp.Read($"{Copy}/{name}/8/999").Stamp.Inode);
+        }
+
+        Assert.Empty(await DiffAsync(_peer.Directory(("a", tree))));
+        Assert.Equal(["state", "state.journal"], Directory.GetFiles($"{_folder}/cache").Select(Path.GetFileName).Order());
+    }
+
+    [Fact]
+    public async Task A_change_in_a_large_directory_requests_only_the_blocks_on_its_way()
+    {
+        var entries = Enumerable.Range(0, 1200).Select(number => ($"{number:D222}", _peer.File($"{number}"))).ToArray();
+        await PullAsync(_peer.Directory(("wide", _peer.LargeDirectory(entries))));
+        entries[77].Item2 = _peer.File("new");
+
+        await PullAsync(_peer.Directory(("wide", _peer.LargeDirectory(entries))));
+
+        Assert.Equal("new", Read($"wide/{77:D222}"));
+        Assert.InRange(_peer.Sent.Count, 4, 7);
+    }
+
+    [Fact]
+    public async Task A_block_that_was_lost_deep_in_the_same_version_is_requested_again()
+    {
+        var file = _peer.File("back");
+        var root = _peer.Directory(("a", _peer.Directory(("b", _peer.Directory(("lost", file), ("sound", _peer.File("sound")))))));
+        _peer.Blocks.Remove(file.Cid, out var block);
+        Assert.Equal("a/b/lost", Assert.Single((await PullAsync(root)).Problems).Path);
+        _peer.Blocks[file.Cid] = block!;
+
+        Assert.Empty((await PullAsync(root)).Problems);
+
+        Assert.Equal(("back", 5), (Read("a/b/lost"), _peer.Sent.Count));
+        await PullAsync(root);
+        Assert.Empty(_peer.Sent);
+    }
+
+    [Theory]
+    [InlineData("cache")]
+    [InlineData("file/cache")]
+    public void Chunks_are_read_back_whether_or_not_their_file_can_be_written(string directory)
+    {
+        File.WriteAllText($"{_folder}/file", "");
+        using var store = new ChunkStore(saved: null, $"{_folder}/{directory}");
+        var random = new Random(151);
+        var contents = Enumerable.Range(0, 100).Select(_ => random.GetItems<byte>([1, 2, 3], random.Next(60_000))).ToList();
+
+        var chunks = contents.ConvertAll(content => store.Append(writer => writer.Write(content)));
+
+        Assert.All(chunks.Zip(contents), pair => Assert.True(store.Read(pair.First).AsSpan().SequenceEqual(pair.Second)));
     }
 
     private static byte[] CreateBytes(int length) =>
