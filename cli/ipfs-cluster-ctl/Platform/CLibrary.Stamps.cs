@@ -20,6 +20,11 @@ internal static partial class CLibrary
         ? ReadMacStatus(path, followLinks: false, out var status) == 0 ? ToStamp(status) : null
         : Statx(CurrentFolder, path, NoFollow, BasicFields, out var file) == 0 ? ToStamp(file) : null;
 
+    /// <summary>Returns the number of hard links of a path; null if the call has failed.</summary>
+    public static uint? CountLinks(string path) => OperatingSystem.IsMacOS()
+        ? ReadMacStatus(path, followLinks: false, out var status) == 0 ? status.Links : null
+        : Statx(CurrentFolder, path, NoFollow, BasicFields, out var file) == 0 ? file.Links : null;
+
     /// <summary>Returns the stamp of an open file; null if the call has failed.</summary>
     public static FileStamp? ReadStamp(SafeFileHandle handle)
     {

@@ -71,6 +71,9 @@ internal static partial class CLibrary
     [StructLayout(LayoutKind.Explicit, Size = 256)]
     private struct LinuxStatus
     {
+        [FieldOffset(16)]
+        public uint Links;
+
         [FieldOffset(20)]
         public uint Owner;
 
@@ -95,6 +98,9 @@ internal static partial class CLibrary
     {
         [FieldOffset(4)]
         public ushort Mode;
+
+        [FieldOffset(6)]
+        public ushort Links;
 
         [FieldOffset(8)]
         public ulong Inode;

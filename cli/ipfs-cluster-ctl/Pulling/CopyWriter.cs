@@ -208,10 +208,32 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
             return;
         }
 
+        if (LocalFiles.HasOtherLinks(path))
+        {
+            ReplaceWithCopy(entry, digest);
+            return;
+        }
+
         state.Mark(entry.Path, digest);
         var error = SetAttributes(entry, path);
         counts.Changed++;
         Record(entry, LocalFiles.Find(path), digest, error);
+    }
+
+    /// <summary>Gives an entry an inode of its own, so that its other hard links keep their mode and date.</summary>
+    private void ReplaceWithCopy(CopyEntry entry, UInt128 digest)
+    {
+        if (entry.Remote!.Kind == NodeKind.Symlink)
+        {
+            CreateLink(entry);
+            return;
+        }
+
+        var path = BeginEdit(entry);
+        var temporary = GetTemporaryPath(entry);
+        File.Delete(temporary);
+        File.Copy(path, temporary);
+        Place(entry, digest);
     }
 
     /// <summary>Returns the files that must still be fetched.</summary>
@@ -245,7 +267,7 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
 
             BeginEdit(entry);
             File.Delete(temporary);
-            if (twin.Removal is { } removed)
+            if (twin.Removal is { } removed && !(ChangesAttributes(entry, twin.Record.Stamp) && LocalFiles.HasOtherLinks(path)))
             {
                 File.Move(BeginEdit(removed), temporary, overwrite: true);
                 NoteRemoval(removed);
@@ -341,23 +363,27 @@ internal sealed class CopyWriter(CopyComparer comparer, PullPlan plan, CopyState
         return Record(entry, LocalFiles.IsSameFile(placed, written) ? placed : written, digest, error);
     }
 
-    /// <summary>Returns the reason if the file system refuses. A file without a stored mode keeps that of the one it replaces.</summary>
+    /// <summary>A file without a stored mode keeps that of the one it replaces.</summary>
+    private static uint? ChooseMode(CopyEntry entry) =>
+        entry.Remote!.LocalMode ?? (entry.Local is { Kind: FileKind.Regular, Mode: var mode } ? mode & 0b111_111_111 : null);
+
+    private static bool ChangesAttributes(CopyEntry entry, FileStamp file) =>
+        (ChooseMode(entry) ?? file.Mode) != file.Mode || !entry.Remote!.HasDate(file);
+
+    /// <summary>Returns the reason if the file system refuses.</summary>
     private static string? SetAttributes(CopyEntry entry, string path)
     {
         try
         {
             LocalFiles.SetDate(path, entry.Remote!.Modified);
             if (entry.Remote.Kind == NodeKind.File)
-                LocalFiles.SetMode(path, entry.Remote.LocalMode ?? GetInheritedMode(entry.Local));
+                LocalFiles.SetMode(path, ChooseMode(entry));
             return null;
         }
         catch (Exception error) when (LocalFiles.ConcernsOneEntry(error))
         {
             return $"it has its content, but not its mode and date: {LocalFiles.Describe(error)}";
         }
-
-        static uint? GetInheritedMode(FileStamp? older) =>
-            older is { Kind: FileKind.Regular, Mode: var mode } ? mode & 0b111_111_111 : null;
     }
 
     private CopyRecord? Record(CopyEntry entry, FileStamp? stamp, UInt128 digest, string? attributeError)

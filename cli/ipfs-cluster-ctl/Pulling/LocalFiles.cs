@@ -43,6 +43,10 @@ internal static class LocalFiles
         (_, var error) => throw new IOException(error.Text),
     };
 
+    /// <summary>Returns whether a file has another hard link, which a change of its bytes, mode or date would reach too.</summary>
+    public static bool HasOtherLinks(string path) =>
+        !OperatingSystem.IsWindows() && (CLibrary.CountLinks(path) ?? throw new IOException(FileStatus.GetErrorText())) > 1;
+
     /// <summary>Compares two stamps without their ctimes, which also change with a rename or with another hard link.</summary>
     public static bool IsSameFile(FileStamp? first, FileStamp? second) =>
         first is { } one && second is { } other ? one with { Changed = other.Changed } == other : first == second;
@@ -77,7 +81,7 @@ internal static class LocalFiles
         if (Find(path) is { } left)
         {
             // One that has got its final mode already may be read-only.
-            if (left is { Kind: FileKind.Regular, Size: > 0 } && ((UnixFileMode)left.Mode & Private) == Private)
+            if (left is { Kind: FileKind.Regular, Size: > 0 } && ((UnixFileMode)left.Mode & Private) == Private && !HasOtherLinks(path))
                 return true;
             File.Delete(path);
         }

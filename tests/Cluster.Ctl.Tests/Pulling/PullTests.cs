@@ -106,6 +106,30 @@ public sealed class PullTests : IDisposable
     }
 
     [Fact]
+    public async Task No_change_reaches_a_hard_link_outside_of_the_copy()
+    {
+        var bare = _peer.File("bare", mode: null);
+        await PullAsync(_peer.Directory(
+            ("mode", _peer.File("a")), ("date", _peer.File("b")), ("twin", bare), ("open", _peer.File("c", 0b111_111_111))));
+        File.WriteAllText($"{Copy}/{LocalFiles.GetTemporaryName("resumed")}", "half");
+        using var snapshot = System.Diagnostics.Process.Start("cp", ["-al", Copy, $"{_folder}/snapshot"]);
+        await snapshot.WaitForExitAsync(TestContext.Current.CancellationToken);
+        await PullAsync(_peer.Directory(("twin", bare)), path: ["twin"]);
+        var before = DescribeSnapshot();
+        var next = _peer.Directory(
+            ("mode", _peer.File("a", 0b110_110_110)), ("date", _peer.File("b", seconds: 5)), ("open", bare), ("resumed", _peer.File("d")));
+
+        Assert.Empty((await PullAsync(next, Deleting)).Problems);
+
+        Assert.Equal(5, before.Count);
+        Assert.Equal(before, DescribeSnapshot());
+        Assert.Empty(await DiffAsync(next));
+
+        List<FileStamp> DescribeSnapshot() =>
+            LocalFiles.List($"{_folder}/snapshot").ConvertAll(static entry => entry.Stamp with { Changed = default });
+    }
+
+    [Fact]
     public async Task Local_changes_are_kept_until_they_are_forced()
     {
         string[] names = ["edited", "disguised", "touched", "deleted", "dropped", "dropped-edited"];
