@@ -6,8 +6,8 @@ using Cluster.Ctl.Platform;
 namespace Cluster.Ctl.Mirroring;
 
 /// <summary>
-/// Finds the directory that the user has named. .NET drops the name before each "..", even if that is a symbolic link, and so arrives at
-/// another directory than the shell does. A pull would then overwrite the wrong files.
+/// Finds the file or directory that the user has named. .NET drops the name before each "..", even if that is a symbolic link, and so
+/// arrives at another directory than the shell does. An add would then publish the wrong files, and a pull would overwrite them.
 /// </summary>
 internal static class DirectoryArgument
 {

@@ -26,6 +26,20 @@ public sealed class DirectoryArgumentTests : IDisposable
     public void Two_dots_after_a_link_mean_the_parent_of_its_target(string path, string end) =>
         Assert.EndsWith(Path.GetFileName(_folder) + end, DirectoryArgument.GetFullPath($"{_folder}/{path}"), StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("short/../copy/file")]
+    [InlineData("short/../copy")]
+    public async Task An_add_reads_the_file_that_the_shell_means(string path)
+    {
+        File.WriteAllText($"{_folder}/copy/file", "private");
+        File.WriteAllText($"{_folder}/far/copy/file", "meant");
+        var sources = Commands.UploadSources.Open([$"{_folder}/{path}"], recursive: true, new(), new(), Stream.Null);
+
+        using var content = new StreamReader(await (await sources.PartsAsync().LastAsync()).Open(default));
+
+        Assert.Equal("meant", await content.ReadToEndAsync());
+    }
+
     [Fact]
     public void A_relative_link_below_another_link_leads_to_its_real_target() =>
         Assert.EndsWith("/far/copy", DirectoryArgument.FollowLink($"{_folder}/short/link"), StringComparison.Ordinal);
