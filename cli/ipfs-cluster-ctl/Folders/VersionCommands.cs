@@ -56,7 +56,7 @@ internal static class VersionCommands
             it. Both versions must be pinned.
 
             An argument that begins with ./, ../ or / is a local directory. The exit code is
-            then 1 if they differ, and otherwise 3 if something could not be compared.
+            then 1 if they differ, 2 after an error, and 3 if a path could not be compared.
 
             Examples:
               ipfs-cluster-ctl folder diff photos

@@ -129,7 +129,7 @@ internal static class PullCommand
         await PrintAsync(invocation, context, differences);
         foreach (var problem in copy.Problems)
             await invocation.NoteAsync($"could not compare {Describe(directory, problem)}");
-        return differences.Count > 0 ? ExitCodes.Failure : copy.Problems.Count > 0 ? ExitCodes.Incomplete : ExitCodes.Success;
+        return copy.Problems.Count > 0 ? ExitCodes.Incomplete : differences.Count > 0 ? DiffExitCodes.Differs : ExitCodes.Success;
     }
 
     private static CopyOptions ReadOptions(Invocation invocation) =>
