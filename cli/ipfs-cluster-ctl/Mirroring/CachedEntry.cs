@@ -21,8 +21,8 @@ internal sealed record CachedEntry(string Name, FileKind Kind, FolderEntry Link)
     /// <summary>The entries of a directory; null if only the cluster knows them.</summary>
     public Subtree? Subtree { get; init; }
 
-    /// <summary>For the root, whether the tree has another client's change at a path that could not be read locally.</summary>
-    public bool KeepsForeignChange { get; init; }
+    /// <summary>For the root, the paths of the folder that keep another client's change because they could not be read locally.</summary>
+    public string[] ForeignPaths { get; init; } = [];
 
     /// <summary>The fingerprints of a file's blocks below its root, so that a changed or moved file need not be sent whole.</summary>
     public byte[] Fingerprints { get; init; } = [];

@@ -14,7 +14,7 @@ namespace Cluster.Ctl.Mirroring;
 /// <remarks>The records of the directories are followed by one that has only the root, its length, a CRC-32C and the format.</remarks>
 internal sealed class TreeCache : IDisposable
 {
-    public const uint Format = 0x32_45_52_54;
+    public const uint Format = 0x33_45_52_54;
     public const int TrailerBytes = 12;
 
     private const int BufferBytes = 64 << 10;

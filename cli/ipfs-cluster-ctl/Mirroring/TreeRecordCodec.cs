@@ -17,7 +17,9 @@ internal static class TreeRecordCodec
             WriteBytes(output, entry.Link.Cid.Bytes);
             output.Write7BitEncodedInt64((long)entry.Link.Size);
             WriteBytes(output, entry.Fingerprints);
-            output.Write(entry.KeepsForeignChange);
+            output.Write7BitEncodedInt(entry.ForeignPaths.Length);
+            foreach (var path in entry.ForeignPaths)
+                output.Write(path);
             output.Write(entry.Stamp is not null);
             if (entry.Stamp is { } stamp)
                 WriteStamp(output, stamp);
@@ -44,7 +46,7 @@ internal static class TreeRecordCodec
             entries[index] = new(name, kind, new(cid, (ulong)input.Read7BitEncodedInt64()))
             {
                 Fingerprints = input.ReadBytes(input.Read7BitEncodedInt()),
-                KeepsForeignChange = input.ReadBoolean(),
+                ForeignPaths = ReadTexts(input),
                 Stamp = input.ReadBoolean() ? ReadStamp(input, kind) : null,
                 Subtree = input.Read7BitEncodedInt64() is > 0 and var length ? new(start, length, input.Read7BitEncodedInt()) : null,
             };
@@ -69,6 +71,14 @@ internal static class TreeRecordCodec
         output.Write(stamp.Changed.Seconds);
         output.Write(stamp.Changed.Nanoseconds);
         output.Write(stamp.Inode);
+    }
+
+    private static string[] ReadTexts(BinaryReader input)
+    {
+        var texts = input.Read7BitEncodedInt() is > 0 and var count ? new string[count] : [];
+        for (var index = 0; index < texts.Length; index++)
+            texts[index] = input.ReadString();
+        return texts;
     }
 
     private static FileStamp ReadStamp(BinaryReader input, FileKind kind) =>

@@ -8,6 +8,7 @@ internal sealed class ForeignChanges
 {
     private readonly Dictionary<string, FolderVersion> _changed = new(StringComparer.Ordinal);
     private readonly Dictionary<string, FolderVersion> _above = new(StringComparer.Ordinal);
+    private HashSet<string>? _remaining;
 
     public static ForeignChanges None => new();
 
@@ -38,8 +39,12 @@ internal sealed class ForeignChanges
         return changes;
     }
 
+    /// <summary>Notes that only the changes at some paths and below them are left, because a forced push has undone the others.</summary>
+    public void LimitTo(IEnumerable<string> paths) => _remaining = [.. paths];
+
     /// <summary>Returns whether a change at a path of the folder would undo the work of others.</summary>
-    public bool IsUndone(string path, DifferenceKind kind) => IsFirstPush ? kind != DifferenceKind.Added : FindVersion(path) is not null;
+    public bool IsUndone(string path, DifferenceKind kind) => (IsFirstPush ? kind != DifferenceKind.Added : FindVersion(path) is not null)
+        && (_remaining is null || FolderPaths.ListWithParents(path).Any(_remaining.Contains));
 
     /// <summary>Returns the newest foreign version that has changed a path of the folder; null if none is known.</summary>
     public FolderVersion? FindVersion(string path) => _changed.Count == 0

@@ -60,10 +60,7 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
             if (mustHeal)
                 scan = Scan(top, cache: null, isCacheStored: false, cancellationToken);
             upload?.AddKnown(scan.Scanner.ReplacedBlocks);
-            var isOwnTree = cache?.Root is { KeepsForeignChange: false } pushed && pushed.Link.Cid == target.Directory;
-            var foreign = options.IsForced || !target.Root.IsDefined || isOwnTree
-                ? ForeignChanges.None
-                : await ReadForeignChangesAsync(cancellationToken);
+            var foreign = options.IsForced ? ForeignChanges.None : await ReadForeignChangesAsync(cache, cancellationToken);
             var needsRequest = mustHeal || (options.HasPinOptions && upload is not null);
             if (!scan.Root.IsUnchanged || needsRequest)
                 await BuildAndSendAsync(new(scan, format, upload, foreign, mustHeal, needsRequest, cache), cancellationToken);
@@ -166,8 +163,11 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
         return true;
     }
 
-    private async Task<ForeignChanges> ReadForeignChangesAsync(CancellationToken cancellationToken)
+    private async Task<ForeignChanges> ReadForeignChangesAsync(TreeCache? cache, CancellationToken cancellationToken)
     {
+        var remaining = cache?.Root is { } pushed && pushed.Link.Cid == target.Directory ? pushed.ForeignPaths : null;
+        if (!target.Root.IsDefined || remaining is [])
+            return ForeignChanges.None;
         List<FolderVersion> versions = [];
         await foreach (var version in PushTarget.ListVersionsAsync(context.Client, target.Folder, options.Owner, cancellationToken))
         {
@@ -176,7 +176,24 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
                 break;
         }
 
-        return ForeignChanges.FromHistory(versions, _source);
+        var changes = ForeignChanges.FromHistory(versions, _source);
+        if (remaining is not null)
+            changes.LimitTo(remaining);
+        return changes;
+    }
+
+    /// <summary>Returns the paths that keep a foreign change. Even a forced push cannot replace what it cannot read.</summary>
+    private async Task<string[]> FindForeignPathsAsync(PushPlan plan, List<PathProblem> problems, CancellationToken cancellationToken)
+    {
+        var foreign = options.IsForced && problems.Count > 0
+            ? await ReadForeignChangesAsync(plan.OpenCache, cancellationToken)
+            : plan.Foreign;
+        return
+        [
+            .. problems.Select(problem => (Path: GetFolderPath(problem.Path), problem.KeepsEarlier))
+                .Where(each => foreign.IsUndone(each.Path, each.KeepsEarlier ? DifferenceKind.Changed : DifferenceKind.Added))
+                .Select(static each => each.Path),
+        ];
     }
 
     private async Task BuildAndSendAsync(PushPlan plan, CancellationToken cancellationToken)
@@ -197,11 +214,10 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
             await CompareAsync(stored, writer, tree, plan.Foreign, cancellationToken);
         if (plan.Upload is not { } upload)
             return;
-        var keepsForeignChange = builder.Problems.Exists(problem =>
-            plan.Foreign.IsUndone(GetFolderPath(problem.Path), problem.KeepsEarlier ? DifferenceKind.Changed : DifferenceKind.Added));
+        var foreignPaths = await FindForeignPathsAsync(plan, builder.Problems, cancellationToken);
         if (_result.Differs || plan.NeedsRequest)
         {
-            if (keepsForeignChange)
+            if (foreignPaths.Length > 0)
                 _parameters.Set("source", ForeignChanges.GetPartialSource(_source));
             var root = target.Root.IsDefined ? block : await builder.WrapAsync(block, target.Path, cancellationToken);
             _result.Response = await upload.FinishAsync(root, cancellationToken);
@@ -211,7 +227,7 @@ internal sealed class PushAttempt(Invocation invocation, CtlContext context, Pus
 
         // Windows does not replace a file that is open.
         plan.OpenCache?.Dispose();
-        writer.Save(tree with { KeepsForeignChange = keepsForeignChange });
+        writer.Save(tree with { ForeignPaths = foreignPaths });
         if (writer.Failure is { } failure)
             _result.Warnings.Add($"{_cachePath} cannot be written ({failure}), so the next push reads more. XDG_CACHE_HOME moves it.");
     }

@@ -26,6 +26,17 @@ public sealed class ForeignChangesTests
         Assert.Equal(isUndone, changes.IsUndone(path, DifferenceKind.Removed));
     }
 
+    [Theory]
+    [InlineData("mepartial:b :b :a/f me:")]
+    [InlineData("mepartial:b :b :a/f")]
+    public void After_a_forced_push_only_the_changes_that_it_has_kept_can_be_undone(string history)
+    {
+        var changes = ForeignChanges.FromHistory(Parse(history), "me");
+        changes.LimitTo(["a"]);
+        Assert.True(changes.IsUndone("a/f", DifferenceKind.Changed));
+        Assert.False(changes.IsUndone("b", DifferenceKind.Changed));
+    }
+
     [Fact]
     public void A_rollback_to_the_last_push_is_no_foreign_change()
     {

@@ -159,6 +159,33 @@ public sealed class PushTests(BalancedCluster peers) : IClassFixture<BalancedClu
     }
 
     [NginxFact]
+    public async Task A_foreign_change_that_a_forced_push_had_to_keep_is_not_undone_by_a_later_push()
+    {
+        var key = peers.AdminKey;
+        foreach (var name in (string[])["secret", "open"])
+        {
+            peers.Write($"forced/{name}", "mine"u8.ToArray());
+            peers.Write($"rival/{name}", "theirs"u8.ToArray());
+        }
+
+        await PushAsync(key, "forced forced");
+        await RunAsync("folder put rival/secret rival/open forced/");
+        File.SetUnixFileMode(GetPath("forced/secret"), UnixFileMode.None);
+        foreach (var command in (string[])["folder push --force forced forced", "folder push forced forced"])
+        {
+            File.AppendAllText(GetPath("forced/open"), "more");
+            var (code, output) = await RunWithoutPrivilegesAsync(command);
+            Assert.True(code == 3, output);
+        }
+
+        File.SetUnixFileMode(GetPath("forced/secret"), UnixFileMode.UserRead);
+        await ExpectAsync(key, "folder push forced forced", 1, "since the last one: secret (version 2");
+        Directory.Delete(GetPath("cache"), recursive: true);
+        await ExpectAsync(key, "folder push forced forced", 1, "since the last one: secret (version 2");
+        Assert.Equal("theirs", await RunAsync("cat forced/secret"));
+    }
+
+    [NginxFact]
     public async Task What_cannot_be_read_keeps_its_earlier_entry_with_and_without_the_cache()
     {
         peers.Write("locked/secret", "old"u8.ToArray());
