@@ -1,12 +1,9 @@
 // The measurements of bench/deltas: node deltas.mjs FOLDER FILES
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
-import { pipeline } from 'node:stream/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { openLink } from './counting-link.mjs';
 
 const [work, files] = process.argv.slice(2);
 const [PEER, RSYNC, ROUNDS] = [27100, 27190, 3];
@@ -20,27 +17,6 @@ const add = (port, ...options) =>
   ]);
 const addSite = (port, ...options) => add(port, '-r', '--name', 'site', ...options, `${work}/site`);
 const rsync = (port) => run('rsync', ['-r', '--checksum', `${work}/site/`, `rsync://127.0.0.1:${port}/copy/`]);
-
-/** Passes connections to a port at a limited rate, and counts the bytes of both directions. */
-async function openLink(target, bitsPerSecond) {
-  const link = { bytes: 0 };
-  async function* carry(source) {
-    let due = 0;
-    for await (const chunk of source) {
-      link.bytes += chunk.length;
-      due = Math.max(due, performance.now() - 5) + (chunk.length * 8000) / bitsPerSecond;
-      if (due > performance.now()) await sleep(due - performance.now());
-      yield chunk;
-    }
-  }
-  const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
-    const peer = connect({ port: target, host: '127.0.0.1', allowHalfOpen: true, noDelay: true });
-    // A broken connection fails the command, which reports it.
-    Promise.allSettled([pipeline(client, carry, peer), pipeline(peer, carry, client)]);
-  });
-  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
-  return Object.assign(link, { port: server.address().port });
-}
 
 async function time(command) {
   const start = performance.now();
