@@ -14,6 +14,7 @@ internal sealed class ChunkStore : IDisposable
 {
     private const int BufferBytes = 1 << 20;
 
+    private readonly FileStream? _savedFile;
     private readonly SafeFileHandle? _saved;
     private readonly long _savedBytes;
     private readonly MemoryStream _tail = new();
@@ -24,10 +25,11 @@ internal sealed class ChunkStore : IDisposable
 
     /// <param name="saved">The saved state, which it closes at its end; null if there is none.</param>
     /// <param name="directory">The place for the temporary file; null if there is none.</param>
-    public ChunkStore(SafeFileHandle? saved, string? directory)
+    public ChunkStore(FileStream? saved, string? directory)
     {
-        _saved = saved;
-        _savedBytes = saved is null ? 0 : RandomAccess.GetLength(saved);
+        _savedFile = saved;
+        _saved = saved?.SafeFileHandle;
+        _savedBytes = saved?.Length ?? 0;
         _directory = directory;
         _output = new(_tail);
     }
@@ -69,7 +71,7 @@ internal sealed class ChunkStore : IDisposable
 
     public void Dispose()
     {
-        _saved?.Dispose();
+        _savedFile?.Dispose();
         _file?.Dispose();
         _output.Dispose();
         _tail.Dispose();

@@ -143,7 +143,7 @@ internal sealed class CopyComparer(string root, RemoteTree tree, CopyState state
             return [];
         try
         {
-            var remote = (!entry.IsRemoteDirectory ? [] : SingleFile is { } file && entry.Parent is null ? [file] : tree.List(entry.Remote!))
+            var remote = (!entry.IsRemoteDirectory ? [] : SingleFile is { } file ? [file] : tree.List(entry.Remote!))
                 ?? throw new IOException("no reachable peer has a sound copy of the whole directory");
             return Merge(entry, remote, listsLocal ? LocalFiles.List(GetFullPath(entry)) : []);
         }

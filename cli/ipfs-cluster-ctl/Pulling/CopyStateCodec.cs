@@ -1,5 +1,4 @@
 using Cluster.Ctl.Mirroring;
-using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Ctl.Pulling;
 
@@ -18,7 +17,7 @@ internal static class CopyStateCodec
     private const int BufferBytes = 64 << 10;
 
     /// <summary>Returns the open file with its index; null if it is missing, unreadable, damaged or of another format.</summary>
-    public static (SafeFileHandle File, SavedCopy Index)? Open(string path)
+    public static (FileStream File, SavedCopy Index)? Open(string path)
     {
         FileStream? file = null;
         SavedCopy? index = null;
@@ -26,7 +25,7 @@ internal static class CopyStateCodec
         {
             file = new(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, BufferBytes);
             index = Read(file);
-            return index is null ? null : (file.SafeFileHandle, index);
+            return index is null ? null : (file, index);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -190,6 +190,6 @@ internal sealed class RemoteTree(NodeSource source, ChunkStore store, Dictionary
             : FileNode.Parse(route.Cid, outline.Block.ToByteArray()) is { IsDirectory: true } directory ? directory : null;
     }
 
-    /// <summary>A listing whose targets are still unread, with its block, and with the listing that the last pull had in its place.</summary>
+    /// <summary>A listing whose targets are still unread, with its block and the listing that the last pull had in its place.</summary>
     private sealed record OpenListing(Listing Listing, NodeRoute? Route, Listing? Older);
 }
