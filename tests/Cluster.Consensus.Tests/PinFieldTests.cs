@@ -2,16 +2,19 @@ using System.Buffers;
 using System.Collections;
 using System.Reflection;
 using Cluster.Consensus.PeerRpc.Codecs;
+using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Tests.Backup;
 using Cluster.Contracts;
 using Cluster.Gateway.Json;
 using Cluster.Hosting.PublicApi;
 using Cluster.Model;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Cluster.Pinset.Transfer;
 using Google.Protobuf;
 using GoRpc.Msgpack;
 using Libp2p;
+using static Cluster.Consensus.Tests.Users.UserActions;
 using V1 = Cluster.Contracts.V1;
 
 namespace Cluster.Consensus.Tests;
@@ -29,7 +32,9 @@ public sealed class PinFieldTests
     private const string OfUploads = "Base BaseName BaseRule HasDefaultName";
 
     // v1.1.6 has no place for these, in its JSON or in its calls.
-    private const string Own = "LeavingPeers HasUserAllocations Author RemovedBy Basis FirstTimestamp Ancestry ReplacedPeers";
+    private const string Own = $"{NotExported} Ancestry";
+
+    private const string NotExported = "LeavingPeers HasUserAllocations Author RemovedBy Basis FirstTimestamp ReplacedPeers";
 
     private static readonly GoTime Time = GoTime.FromUnix(1_700_000_000);
 
@@ -97,10 +102,10 @@ public sealed class PinFieldTests
         ["public API and command line"] = new(
             $"{OfRequests} {Own}", static pin => Ctl.Output.ApiPinMapper.ToModel(ApiPinMapper.ToApi(pin.ToMessage()))),
         ["pinset"] = new($"{OfRequests} RemovedBy Basis", static pin => ThroughPinsetAsync(pin, null)),
-        ["export and import"] = new($"{OfRequests} {Own}", static pin => ThroughPinsetAsync(pin, ImportAsync)),
+        ["export and import"] = new($"{OfRequests} {NotExported}", static pin => ThroughPinsetAsync(pin, ImportAsync)),
 
         // A restore is a new write, which has its own time.
-        ["backup and restore"] = new($"{OfRequests} {Own} Timestamp", static pin => ThroughPinsetAsync(pin, RestoreAsync)),
+        ["backup and restore"] = new($"{OfRequests} {NotExported} Timestamp", static pin => ThroughPinsetAsync(pin, RestoreAsync)),
     };
 
     public static TheoryData<string> RouteNames => [.. Routes.Keys];
@@ -119,6 +124,35 @@ public sealed class PinFieldTests
         var dropped = Routes[route].Dropped.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.True(changed.SetEquals(dropped), $"lost: [{string.Join(' ', changed.Except(dropped))}], "
             + $"listed as dropped but carried: [{string.Join(' ', dropped.Except(changed))}]");
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task A_version_that_a_user_keeps_stays_in_its_chain(bool hasClaim, bool isRestored)
+    {
+        await using TestPeer source = new(), target = new();
+        source.HaveFreeSpace(1, 2);
+        await source.ForceAsync(Alice.ToPin());
+        var update = TestPeer.Factors(1, 1) with { PinUpdate = TestPeer.Cid(1) };
+        await Alice.UploadAsync(source, 1, bytes: 10, TestPeer.Factors(1, 1));
+        if (hasClaim)
+            await source.Operations.PinAsync(PinScope.All, TestPeer.Request(2, update), default);
+        await Alice.UploadAsync(source, 2, bytes: 10, hasClaim ? TestPeer.Factors(2, 2) : update);
+
+        if (isRestored)
+        {
+            target.HaveFreeSpace(1, 2);
+            await new SavedCluster(source).RestorePinsAsync(target, new());
+        }
+        else
+        {
+            await ImportAsync(source, target);
+        }
+
+        Assert.Equal(new(TestPeer.Cid(1), TestPeer.Cid(1), 1), target.State.Find(TestPeer.Cid(2))!.Ancestry);
     }
 
     private static IEnumerable<(string Name, string Value)> ReadFields(object record) => record.GetType()

@@ -24,6 +24,21 @@ public sealed class TransferTests : IDisposable
         Assert.Equal(Encoding.UTF8.GetString(before), Encoding.UTF8.GetString(await ExportAsync(other)));
     }
 
+    [Theory]
+    [InlineData("7")]
+    [InlineData("""{"first":"bafkqaaa","parent":"bafkqaaa"}""")]
+    [InlineData("""{"first":"bafkqaaa","parent":"bafkqaaa","number":-1}""")]
+    [InlineData("""{"first":"bafkqaaa","parent":"\ud800","number":1}""")]
+    [InlineData("""{"first":null,"parent":"bafkqaaa","number":1}""")]
+    public async Task An_import_rejects_a_malformed_ancestry(string ancestry)
+    {
+        using var line = new MemoryStream(Encoding.UTF8.GetBytes($$"""{"cid":"{{StoreFixture.Cid(1)}}","ancestry":{{ancestry}}}"""));
+
+        var error = await Assert.ThrowsAnyAsync<FormatException>(() => StateImport.RunAsync(_fixture.Store, line, new(), default));
+
+        Assert.Contains("the field ancestry", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_export_during_writes_is_the_state_of_one_moment()
     {
