@@ -44,7 +44,8 @@ public sealed class HandoverTests : IAsyncLifetime
 
         var response = await _peer.HandOverAsync();
 
-        var given = hers with { Owner = "bob", IsHandedOver = true };
+        var now = _peer.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var given = hers with { Owner = "bob", IsHandedOver = true, HandoverMilliseconds = now };
         Assert.Equal(given.ToPin().Options.Metadata, Bob.FindRequest(_peer, 1)!.ToPin().Options.Metadata);
         Assert.Equal((hers.Id, "thesis"), (Bob.FindRequest(_peer, 1)!.Id, Bob.FindRequest(_peer, 1)!.Name));
         Assert.Equal(holders, _peer.State.Find(Cid(1))!.Allocations);

@@ -27,6 +27,8 @@ public sealed record PinningRequest
     private const string FirstTimeKey = "since";
     private const string HandedOverKey = "handed";
 
+    private static readonly long MaxMilliseconds = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
     /// <summary>ID of the request, which contains its creation time.</summary>
     public required PinningRequestId Id { get; init; }
 
@@ -89,6 +91,14 @@ public sealed record PinningRequest
     /// <summary>Whether an administrator has given the request to its owner. The owner's limits then never make it fail.</summary>
     public bool IsHandedOver { get; init; }
 
+    /// <summary>The time of that handover in milliseconds since 1970; 0 if it is not recorded, for which the entry has a 1.</summary>
+    public long HandoverMilliseconds { get; init; }
+
+    /// <summary>The time at which the owner has made or received the request; null after a handover without a recorded time.</summary>
+    public DateTimeOffset? OwnedSince => IsHandedOver && HandoverMilliseconds == 0
+        ? null
+        : DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(Math.Max(Id.Microseconds / 1000, HandoverMilliseconds), MaxMilliseconds));
+
     /// <summary>The time since which the owner has kept the content, in microseconds since 1970. Share links are tied to it.</summary>
     public long KeptSince => FirstMicroseconds > 0 ? FirstMicroseconds : Id.Microseconds;
 
@@ -135,6 +145,7 @@ public sealed record PinningRequest
                 RetainedSize = Math.Max(0, ReadNumber(metadata, RetainedSizeKey)),
                 FirstMicroseconds = Math.Max(0, ReadNumber(metadata, FirstTimeKey)),
                 IsHandedOver = metadata.ContainsKey(HandedOverKey),
+                HandoverMilliseconds = ReadNumber(metadata, HandedOverKey) is > 1 and var milliseconds ? milliseconds : 0,
                 Failure = metadata.GetValueOrDefault(FailureKey, string.Empty),
                 Lineage = Lineage.Parse(metadata.GetValueOrDefault(LineageKey)),
                 Next = NextVersions.Parse(metadata.GetValueOrDefault(NextKey)),
@@ -214,7 +225,7 @@ public sealed record PinningRequest
         if (Next != default)
             yield return new(NextKey, Next.ToString());
         if (IsHandedOver)
-            yield return new(HandedOverKey, "1");
+            yield return new(HandedOverKey, Math.Max(1, HandoverMilliseconds).ToString(CultureInfo.InvariantCulture));
         if (Failure.Length == 0)
             yield break;
         yield return new(FailureKey, Failure);

@@ -1,3 +1,4 @@
+using Cluster.Model;
 using Cluster.Model.PinningService;
 using Cluster.Pinset.Records;
 using Cluster.Pinset.SystemRecords;
@@ -21,7 +22,7 @@ internal static class RequestEntries
                 var pin = request.ToOwnedPin(null) with { Author = change.Author ?? request.Owner };
                 yield return request.Failure.Length > 0
                     ? CreateFailure(request, request.Failure)
-                    : new JournalEntry(kind, KeyAttribution.AddToRecord(PinRecord.ToBytes(pin), change.KeyId), request.Owner);
+                    : new JournalEntry(kind, KeyAttribution.AddToRecord(ToRecord(pin, request), change.KeyId), request.Owner);
             }
 
             // A request that is handed over ends for one user and begins for another.
@@ -29,7 +30,7 @@ internal static class RequestEntries
                 && (change.After is not { IsHidden: false } || change.After.Owner != gone.Owner)
                 && !(after ??= GetContents(changes.Select(each => each.After))).Contains((gone.Owner, gone.Cid)))
             {
-                var record = PinRecord.ToBytes(gone.ToOwnedPin(null));
+                var record = ToRecord(gone.ToOwnedPin(null), gone);
                 if (change.Author is { } remover)
                     record = KeyAttribution.AddToRecord(PinRecord.WithRemover(record, remover), change.KeyId);
                 yield return new(JournalKind.RequestRemoved, record, gone.Owner);
@@ -38,7 +39,9 @@ internal static class RequestEntries
     }
 
     internal static JournalEntry CreateFailure(PinningRequest request, string reason) =>
-        new(JournalKind.RequestFailed, PinRecord.ToBytes(request.ToOwnedPin(null)), request.Owner, reason);
+        new(JournalKind.RequestFailed, ToRecord(request.ToOwnedPin(null), request), request.Owner, reason);
+
+    private static byte[] ToRecord(Pin pin, PinningRequest request) => OwnershipDate.AddToRecord(PinRecord.ToBytes(pin), request);
 
     private static HashSet<(string, Cid)> GetContents(IEnumerable<PinningRequest?> requests) =>
         [.. requests.Where(request => request is { IsHidden: false }).Select(request => (request!.Owner, request.Cid))];

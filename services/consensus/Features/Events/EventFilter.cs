@@ -3,6 +3,7 @@ using Cluster.Contracts;
 using Cluster.Pinset;
 using Cluster.Pinset.Journal;
 using Cluster.Pinset.Records;
+using Cluster.Pinset.SystemRecords;
 using Google.Protobuf.WellKnownTypes;
 using Ipld;
 using Event = Cluster.Contracts.Api.V1.Event;
@@ -49,13 +50,8 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
     /// <summary>Returns the event of an entry; null if it is not for this reader.</summary>
     public Event? Apply(in JournalEntry entry, PinStore state)
     {
-        // Such an entry is about a removed user who had the same name.
-        if (Owner is not null && entry.Kind != JournalKind.Replaced
-            && entry.Time < state.Access.Current.Users.GetValueOrDefault(Owner)?.Created)
-        {
+        if (Owner is not null && IsOfNamesake(entry, Owner, state.Access.Current))
             return null;
-        }
-
         var message = entry.Kind switch
         {
             JournalKind.Replaced => new Event { Type = EventTypes.Reset, Reason = "the pinset of this peer was replaced" },
@@ -73,6 +69,26 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
             message.ErrorCause = OlderPeerErrors.RecognizeStatus(message.Reason).ToName();
         return PeerNames is null ? message : message.WithPeerNames(PeerNames);
     }
+
+    /// <summary>Returns whether an entry is about a removed user who had the same name as the reader.</summary>
+    /// <remarks>A peer that was down dates its entries to its return, so after a namesake the age of their subject decides too.</remarks>
+    private static bool IsOfNamesake(in JournalEntry entry, string name, AccessList access)
+    {
+        if (entry.Kind == JournalKind.Replaced || !access.Users.TryGetValue(name, out var user))
+            return false;
+        return entry.Time < user.Created || (!user.AdoptsPins && ReadSubjectDate(entry) < user.Created
+            && (user.FollowsNamesake || access.Removals.Values.Any(removal => removal.User == name)));
+    }
+
+    /// <summary>Returns the time since which the request or the site's version in an entry is its owner's; null for others.</summary>
+    private static DateTimeOffset? ReadSubjectDate(in JournalEntry entry) => entry.Kind switch
+    {
+        JournalKind.RequestAdded or JournalKind.RequestUpdated or JournalKind.RequestRemoved or JournalKind.RequestFailed =>
+            OwnershipDate.Read(entry),
+        JournalKind.Observed when Event.Parser.ParseFrom(entry.Body.Span) is { Site.Length: > 0, EventTime: { } made } =>
+            made.ToDateTimeOffset(),
+        _ => null,
+    };
 
     private static bool IsOfPin(Event message) => message.Type.StartsWith("pin.", StringComparison.Ordinal);
 

@@ -10,7 +10,8 @@ namespace Cluster.Consensus.Handover;
 
 /// <summary>Checks a handover, carries it out and reports its effect. Thread-safe.</summary>
 internal sealed class HandoverAdministration(
-    UserAdministration users, PinStore state, HandoverTurn turn, NameChecker names, OwnerChanger changer, MemberExchange exchange)
+    UserAdministration users, PinStore state, HandoverTurn turn, NameChecker names, OwnerChanger changer, MemberExchange exchange,
+    TimeProvider timeProvider)
 {
     /// <exception cref="ClusterException">The handover is refused, or a commit has failed.</exception>
     public async Task<Api.HandOverResponse> HandOverAsync(
@@ -27,6 +28,10 @@ internal sealed class HandoverAdministration(
         // A peer that has not caught up would hand over a part, and call that all. The rest runs outside the lock of the users, because a
         // revocation must not wait for it.
         var receiver = await users.ChangeAsync(caller, () => Task.FromResult(CheckUsers(terms)), cancellationToken);
+
+        // The receiver may have been created on a peer whose clock is ahead.
+        var now = timeProvider.GetUtcNow();
+        terms = terms with { Time = now < receiver.Created ? receiver.Created : now };
         var (response, forecast) = await PreviewAsync(terms with { KeepsBoth = silent.Length > 0 }, receiver, cancellationToken);
         var usage = forecast.Usage;
         if (!isDryRun)

@@ -18,6 +18,9 @@ internal sealed record HandoverTerms(string Giver, string Receiver, IReadOnlyDic
     /// <summary>Whether the two requests for a CID that both users have stay two, because a trusted peer has not answered.</summary>
     public bool KeepsBoth { get; init; }
 
+    /// <summary>The time from which the requests are the receiver's.</summary>
+    public DateTimeOffset Time { get; init; } = DateTimeOffset.UnixEpoch;
+
     /// <exception cref="ClusterException">The request is invalid.</exception>
     public static HandoverTerms Parse(Api.HandOverRequest request)
     {

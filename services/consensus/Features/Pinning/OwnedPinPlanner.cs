@@ -226,6 +226,7 @@ public sealed class OwnedPinPlanner
             RetainedSize = isUploadedInPart ? paid.WholeBytes : same?.RetainedSize ?? 0,
             Lineage = paid.Lineage ?? same?.Lineage,
             IsHandedOver = same is { IsHandedOver: true } && existing is not null,
+            HandoverMilliseconds = existing is null ? 0 : same?.HandoverMilliseconds ?? 0,
             FirstMicroseconds = same is null ? 0 : GetFirstTime(same, request.Id, isPinned: existing is not null),
         };
         var isNewContent = paid.Requests == 0 && same is null;

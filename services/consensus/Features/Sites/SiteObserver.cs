@@ -6,6 +6,7 @@ using Cluster.Pinset;
 using Cluster.Pinset.Journal;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
+using Google.Protobuf.WellKnownTypes;
 using Event = Cluster.Contracts.Api.V1.Event;
 
 namespace Cluster.Consensus.Sites;
@@ -80,6 +81,9 @@ internal sealed class SiteObserver(PinStore state, TimeProvider timeProvider) : 
         AuthorKeyId = version.AuthorKeyId,
         Owner = site.Owner,
         Reason = failure ?? string.Empty,
+
+        // The filter tells the owner from a later namesake by this, and gives readers the time of the entry instead.
+        EventTime = version.Created.ToTimestamp(),
     }.ToEntry();
 
     private static byte[] GetKey(PinningRequestId id)

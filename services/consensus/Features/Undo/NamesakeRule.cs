@@ -27,9 +27,8 @@ public static class NamesakeRule
             ? removed with { Request = removed.Request with { Owner = GetFormerName(user) } }
             : removed;
 
-    /// <summary>Returns whether a request is older than a user who is known to have had a namesake. A handover keeps the date.</summary>
-    public static bool IsOfKnownNamesake(PinningRequest request, User user) =>
-        user.FollowsNamesake && !request.IsHandedOver && IsOlder(request, user);
+    /// <summary>Returns whether a name had a request before the creation of a user who is known to have had a namesake.</summary>
+    public static bool IsOfKnownNamesake(PinningRequest request, User user) => user.FollowsNamesake && request.OwnedSince < user.Created;
 
     private static bool IsOlder(PinningRequest request, User user) => request.Id.Created.ToDateTimeOffset() < user.Created;
 }
