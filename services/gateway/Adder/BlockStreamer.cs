@@ -23,6 +23,9 @@ internal sealed record UploadRoute(ByteString LocalPeer, PinsetMark? Pinset, IRe
 
     /// <summary>The peers of which two get a copy if they can, whatever <see cref="Required"/> is; null without that promise.</summary>
     public IReadOnlyList<ByteString>? Candidates { get; init; }
+
+    /// <summary>Bounds the queued blocks, if they share that bound with another upload; null for a bound of their own.</summary>
+    public ByteWindow? Window { get; init; }
 }
 
 /// <summary>
@@ -40,7 +43,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(15);
 
     private readonly List<BlockDestination> _destinations;
-    private readonly ByteWindow _window = new(MemoryBudget.UploadWindowBytes);
+    private readonly ByteWindow _window;
     private readonly ByteString _uploadId;
     private readonly ServiceClients _client;
     private readonly ByteString _localPeer;
@@ -51,6 +54,7 @@ internal sealed class BlockStreamer : IAsyncDisposable
     private BlockStreamer(ServiceClients client, UploadRoute route, ByteString uploadId, List<BlockDestination> destinations, ILogger logger)
     {
         (_client, _localPeer, _pinset, _uploadId, _destinations, _logger) = (client, route.LocalPeer, route.Pinset, uploadId, destinations, logger);
+        _window = route.Window ?? new(MemoryBudget.UploadWindowBytes);
         Peers = [.. route.Peers.Distinct()];
         Pacer = new UploadPacer(destinations, route, client.RunningUploads, client.Time);
         if (route.ProgressId.Length > 0) client.RunningUploads.Add(Pacer, CurrentCaller.Owner, route.ProgressId);

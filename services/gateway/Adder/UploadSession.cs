@@ -2,6 +2,7 @@ using System.Buffers;
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
+using Cluster.Hosting.Workers;
 using Google.Protobuf;
 using Grpc.Core;
 using Ipld;
@@ -41,6 +42,9 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
 
     /// <summary>The meter of a user with the role <c>pin</c>, once the peers are allocated.</summary>
     public UploadMeter? Meter { get; private set; }
+
+    /// <inheritdoc cref="UploadRoute.Window"/>
+    public ByteWindow? Window { get; init; }
 
     public bool IsOpen => _destinations is not null;
 
@@ -106,6 +110,7 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
         {
             ProgressId = Parameters.ProgressId,
             Candidates = route.AwaitsSecondCopy ? route.SecondCopy.Candidates : null,
+            Window = Window,
         };
         _route = route;
         _destinations = await BlockStreamer.OpenAsync(peer, peers, logger, cancellationToken);

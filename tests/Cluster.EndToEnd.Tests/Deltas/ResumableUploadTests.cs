@@ -37,7 +37,7 @@ public sealed class ResumableUploadTests(BalancedCluster peers) : IClassFixture<
     }
 
     [NginxFact]
-    public async Task A_kill_of_the_peer_costs_at_most_one_piece_and_no_acknowledged_byte()
+    public async Task A_kill_of_the_peer_costs_no_acknowledged_byte()
     {
         var (file, peer) = (peers.Write("image", CreateFile(100_000_000)), peers.Cluster.Members[2].Peer);
         using var tus = new TusCalls(peer.RestPort, await peers.AddUserAsync("restarter"));

@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Gateway.Clients;
+using Cluster.Hosting.Workers;
 using Google.Protobuf;
 using Ipld;
 using Microsoft.Extensions.Logging;
@@ -8,7 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Gateway.Adder;
 
 /// <summary>Stores leaves as a piece: a whole DAG of one node that links them in their order.</summary>
-internal sealed class PieceProducer(ServiceClients peer, AddParameters parameters, ILogger logger) : IBlockProducer
+internal sealed class PieceProducer(ServiceClients peer, AddParameters parameters, ILogger logger, ByteWindow? window = null)
+    : IBlockProducer
 {
     private readonly List<DagPbLink> _links = [];
     private readonly HashSet<Cid> _sent = [];
@@ -16,7 +18,7 @@ internal sealed class PieceProducer(ServiceClients peer, AddParameters parameter
     private readonly DeltaSources _sources = new(peer, logger);
     private IpldBlock? _node;
 
-    public UploadSession Session { get; } = new(peer, parameters, logger);
+    public UploadSession Session { get; } = new(peer, parameters, logger) { Window = window };
 
     public IReadOnlyList<Cid> Roots { get; set; } = [];
 
@@ -47,8 +49,11 @@ internal sealed class PieceProducer(ServiceClients peer, AddParameters parameter
         return _sent.Add(block.Cid) ? SendAsync(block, cancellationToken) : ValueTask.CompletedTask;
     }
 
-    /// <summary>Commits the piece as soon as one peer has pinned it. Only the root has a promise of copies.</summary>
-    public async ValueTask FinishAsync(CancellationToken cancellationToken)
+    public async ValueTask FinishAsync(CancellationToken cancellationToken) =>
+        await CommitAsync(await SealAsync(cancellationToken), cancellationToken);
+
+    /// <summary>Queues the node after the leaves, and returns the pin that the piece will get.</summary>
+    public async ValueTask<Pin> SealAsync(CancellationToken cancellationToken)
     {
         // The peers of an opening piece are chosen with its node.
         var isAllocated = Session.IsOpen;
@@ -59,6 +64,12 @@ internal sealed class PieceProducer(ServiceClients peer, AddParameters parameter
             await _sources.AnnounceAsync(new() { Run = run, Pin = pin }, cancellationToken);
         if (isAllocated)
             await SendAsync(Node, cancellationToken);
+        return pin;
+    }
+
+    /// <summary>Commits a sealed piece as soon as one peer has pinned it. Only the root has a promise of copies.</summary>
+    public async ValueTask CommitAsync(Pin pin, CancellationToken cancellationToken)
+    {
         await Session.StoreAsync([Node.Cid], Coverage.Whole, UploadKind.Piece, cancellationToken);
 
         var piece = new CommitPieceRequest { Upload = parameters.UploadKey };
