@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Cluster.EndToEnd.Tests.Clusters;
 using Cluster.EndToEnd.Tests.Content;
 using Cluster.Testing.LocalIpfs;
+using Ipld;
 
 namespace Cluster.EndToEnd.Tests.Upgrades;
 
@@ -22,6 +23,7 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
     private readonly DirectoryInfo _sources = Directory.CreateTempSubdirectory("upgrade-");
     private readonly List<PeerProcess> _peers = [];
     private readonly ConcurrentDictionary<string, byte[]> _album = [];
+    private readonly ConcurrentDictionary<string, string> _fileOfVersion = [];
     private readonly ConcurrentQueue<string> _puts = [];
     private readonly ConcurrentDictionary<PeerProcess, int> _collections = [];
 
@@ -37,10 +39,12 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         _ports.Dispose();
     }
 
-    [KuboFact]
-    public async Task An_upgrade_beside_collections_loses_nothing_that_was_acknowledged()
+    [KuboTheory]
+    [InlineData("crdt")]
+    [InlineData("raft")]
+    public async Task An_upgrade_beside_collections_loses_nothing_that_was_acknowledged_and_ends_no_version(string mode)
     {
-        await StartAsync();
+        await StartAsync(mode);
         var uploaders = _peers.ToDictionary(peer => peer, peer => new UploadingClient(peer));
         using var stop = new CancellationTokenSource();
         var clients = Task.WhenAll([
@@ -64,6 +68,7 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         var folder = (await _peers[0].JsonAsync("api/v1/folders"))!["folders"]![0]!;
         var head = (string)Assert.Single(folder["heads"]!.AsArray())!["cid"]!;
         var files = _album.Select(file => (Path: $"{head}/{file.Key}", Bytes: file.Value))
+            .Concat(_fileOfVersion.Select(version => ($"{version.Key}/{version.Value}", _album[version.Value])))
             .Concat(uploaders.Values.SelectMany(static uploader => uploader.Kept).Select(static file => (file.Key, file.Value)));
         List<string> lacking = [];
         foreach (var (path, bytes) in files)
@@ -78,6 +83,9 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         {
             var pinset = (await peer.LinesAsync("allocations")).Select(static pin => (string)pin["cid"]!);
             Assert.Empty(uploaders.Values.SelectMany(static uploader => uploader.Unpinned).Intersect(pinset));
+            var versions = (await peer.JsonAsync("api/v1/folders:versions?folder=album&pageSize=1000"))!["versions"]!.AsArray();
+            Assert.Empty(_fileOfVersion.Keys.Except(versions.Select(static version => (string)version!["cid"]!)));
+            Assert.DoesNotContain(versions, static version => (bool?)version!["pinned"] != true || (bool?)version["ended"] == true);
         }
 
         async Task ReplaceAsync(PeerProcess peer, string program)
@@ -113,14 +121,18 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
     private static Task<(int ExitCode, string Output)> RunAsync(PeerProcess peer, params string[] command) => PublishedPrograms.RunAsync(
         Path.Combine(Path.GetDirectoryName(peer.Program)!, "ipfs-cluster-ctl"), ["--host", $"{peer.Rest}", .. command]);
 
+    /// <summary>The output may also have a note, such as that about a single copy.</summary>
+    private static string FindCid(string output) => output.Split('\n').Single(static line => Cid.TryParse(line, out _));
+
     private static Task StartAsync(PeerProcess peer, params string[] options) =>
         peer.StartDaemonAsync(["--init", "--with-ipfs", "--ipfs-network", "local", .. options]);
 
-    private async Task StartAsync()
+    private async Task StartAsync(string mode)
     {
-        var builder = ClusterBuilder.DefaultPeers().WithRelease(released.Service).WithCopies(Copies, Copies).With(static json =>
+        var builder = ClusterBuilder.DefaultPeers().WithRelease(released.Service).WithCopies(Copies, Copies).WithMode(mode);
+        builder = builder.With(static json =>
         {
-            json["consensus"]!["crdt"]!["rebroadcast_interval"] = "5s";
+            json["consensus"]!["crdt"]?["rebroadcast_interval"] = "5s";
             json["ipfs_connector"]!["ipfshttp"]!["connect_swarms_delay"] = "1s";
         });
         for (var index = 0; index < 3; index++)
@@ -139,6 +151,7 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         await File.WriteAllBytesAsync(Path.Combine(_sources.FullName, "first"), _album["first"] = IpfsContent.CreateFile());
         var (exitCode, output) = await RunAsync(_editor, "add", "-r", "-Q", "--name", "album", _sources.FullName);
         Assert.True(exitCode == 0, output);
+        _fileOfVersion[FindCid(output)] = "first";
     }
 
     /// <summary>Records only what is acknowledged, because a holder of the folder may be stopping.</summary>
@@ -151,8 +164,10 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         var editor = _editor;
         var (exitCode, output) = await RunAsync(editor, "folder", "put", path, $"album/{name}");
         _puts.Enqueue($"{name} through {_peers.IndexOf(editor)}, older: {editor.Program == released.Service}, {exitCode}: {output.Trim()}");
-        if (exitCode == 0)
-            _album[name] = bytes;
+        if (exitCode != 0)
+            return;
+        _album[name] = bytes;
+        _fileOfVersion[FindCid(output)] = name;
     }
 
     private async Task CollectAsync(PeerProcess peer)
