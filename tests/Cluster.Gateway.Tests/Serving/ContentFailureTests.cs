@@ -107,6 +107,26 @@ public sealed class ContentFailureTests
     }
 
     [Theory]
+    [InlineData("?format=car", "b.txt")]
+    [InlineData("?format=car&dag-scope=all", "a/2.txt")]
+    [InlineData("/a?format=car", "a/2.txt")]
+    [InlineData("/a/1.txt?format=car&dag-scope=block", "a/1.txt")]
+    [InlineData("/a/absent?format=car", "a")]
+    public async Task A_CAR_that_Kubo_ends_at_a_lost_block_is_reset_and_the_copy_is_scrubbed(string rest, string lost)
+    {
+        await using var content = await ContentFixture.StartAsync();
+        var root = content.AddSite("a/1.txt=one", "a/2.txt=two", "b.txt=three");
+        content.Serving.Holders.Remove(content.Second);
+        Assert.StartsWith("200 ", await content.ReadAsync($"/ipfs/{root}{rest}"));
+        Assert.Equal(0, content.Scrubs.Count);
+
+        content.First.Lost.Add(content.Stored.Paths[lost]);
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => content.ReadAsync($"/ipfs/{root}{rest}"));
+        Assert.Equal(content.First.Description.Peer, (await content.Scrubs.ReadAsync()).Peer);
+    }
+
+    [Theory]
     [InlineData(500, "block in storage has different hash than requested")]
     [InlineData(404, "block was not found locally (offline): ipld: could not find bafy")]
     public async Task A_holder_that_cannot_read_its_copy_is_scrubbed_and_skipped(int status, string error)

@@ -1,16 +1,18 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Cluster.Contracts.V1;
 using Cluster.Gateway.Content.Holders;
 using Cluster.Gateway.Content.Reading;
 using Cluster.Gateway.Http;
 using Cluster.Web.Routing;
 using Ipld;
+using Route = Cluster.Web.Routing.Route;
 
 namespace Cluster.Gateway.Content.Responses;
 
 /// <summary>Sends archives and CARs. Each block is hashed and checked for takedowns before any of it is sent. Thread-safe.</summary>
 internal sealed class ArchiveResponder(
-    HolderClient client, BlockReader blocks, DagWalks walks, Takedowns takedowns, TimeProvider timeProvider)
+    HolderFinder holders, HolderClient client, BlockReader blocks, DagWalks walks, Takedowns takedowns, TimeProvider timeProvider)
 {
     private const int TarBlockBytes = 512;
     private const int MaxRememberedFolders = 256;
@@ -85,10 +87,14 @@ internal sealed class ArchiveResponder(
     }
 
     /// <summary>Relays Kubo's CAR for the reader's path, which also has the blocks that prove the path or its absence.</summary>
-    public async Task SendCarAsync(Download download, string roots, bool mayBeAbsent)
+    /// <param name="download">The request.</param>
+    /// <param name="route">The entry at the end of the path, or the error for an absent one.</param>
+    /// <param name="roots">The value of <c>X-Ipfs-Roots</c>.</param>
+    public async Task SendCarAsync(Download download, Route route, string roots)
     {
         var context = download.Context;
-        if (await download.ReadWithFallbackAsync(() => OpenCarAsync(download, mayBeAbsent)) is not { } response)
+        var isAbsent = route is not EntryRoute;
+        if (await download.ReadWithFallbackAsync(() => OpenCarAsync(download, isAbsent)) is not var (holder, response))
         {
             await BuildCarAsync(download, roots);
             return;
@@ -100,6 +106,9 @@ internal sealed class ArchiveResponder(
         context.ResponseHeaders.ContentLength = null;
         await using var body = new ResponseBody(context);
         var checkAsync = takedowns.CreateArchiveCheck(download);
+        var contents = route is EntryRoute { Entry.Cid: var top }
+            ? new CarCheck([top], GetSelection(download))
+            : new CarCheck(route.Blocks, new(DagScope.Block));
         try
         {
             var block = await car.ReadAsync(context.Aborted);
@@ -107,12 +116,19 @@ internal sealed class ArchiveResponder(
             for (; block is var (cid, data); block = await car.ReadAsync(context.Aborted))
             {
                 await checkAsync(cid, data);
+                contents.Add(cid, data.Span);
                 await CarWriter.WriteBlockAsync(body, cid, data, context.Aborted);
             }
         }
         catch (IOException error)
         {
             throw new ContentException(503, $"the CAR of {download.Root} broke off ({error.Message}): try again later");
+        }
+
+        if (contents.FindMissing() is { } missing)
+        {
+            holders.RequestScrub(holder, download.Location.Root);
+            throw new ContentException(503, $"the CAR of {download.Root} ended without the block {missing}: try again later");
         }
 
         await body.FlushAsync(context.Aborted);
@@ -139,11 +155,14 @@ internal sealed class ArchiveResponder(
         return fits;
     }
 
-    private static bool WantsWholeCar(Download download) => download.Request.Path is "" or "/"
-        && download.Context.GetParameter("dag-scope") is "" or "all" && download.Context.GetParameter("entity-bytes").Length == 0;
+    private static CarSelection GetSelection(Download download) =>
+        CarSelection.Parse(download.Context.GetParameter("dag-scope"), download.Context.GetParameter("entity-bytes"));
+
+    private static bool WantsWholeCar(Download download) =>
+        download.Request.Path is "" or "/" && GetSelection(download).Scope == DagScope.All;
 
     /// <summary>Returns the CAR of a holder's Kubo; null if the content has no such holder.</summary>
-    private async Task<HttpResponseMessage?> OpenCarAsync(Download download, bool mayBeAbsent)
+    private async Task<(ContentHolder, HttpResponseMessage)?> OpenCarAsync(Download download, bool mayBeAbsent)
     {
         if (!download.HasHolders)
             return null;
@@ -151,13 +170,12 @@ internal sealed class ArchiveResponder(
         try
         {
             // The Kubo behind another cluster's proxy may have only the first blocks, and would end its CAR there without an error.
-            var (_, response) = await client.AskAsync(
+            return await client.AskAsync(
                 download,
                 async (holder, token) => await client.RequireCarAsync(holder, download, token) is { IsCluster: true }
                     ? throw HolderException.CreateIndirect(holder)
                     : await client.OpenAtAsync(holder, download, createRequest(), mayBeAbsent, token),
                 download.Context.Aborted);
-            return response;
         }
         catch (ContentException error) when (error.HasHolderWithoutCar && WantsWholeCar(download))
         {

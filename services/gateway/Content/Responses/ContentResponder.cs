@@ -33,7 +33,7 @@ internal sealed class ContentResponder
         _files = new(new(client, bodies, cache, timeProvider), bodies, relay);
         _listings = new(walks, _routes, _takedowns);
         _blocks = new(reader, relay, timeProvider);
-        _archives = new(client, reader, walks, _takedowns, timeProvider);
+        _archives = new(holders, client, reader, walks, _takedowns, timeProvider);
         _kubo = new(client, reader, relay, _takedowns, timeProvider);
         _earlier = new(holders, _routes, _takedowns);
         Links = new(_routes, _takedowns);
@@ -140,11 +140,11 @@ internal sealed class ContentResponder
                     ResponseFormat.Raw => _blocks.SendAsync(download, entry.Cid, roots),
                     ResponseFormat.Tar => _archives.SendTarAsync(download, entry.Cid, roots),
                     ResponseFormat.Zip => _archives.SendZipAsync(download, entry.Cid, roots),
-                    ResponseFormat.Car => _archives.SendCarAsync(download, roots, mayBeAbsent: false),
+                    ResponseFormat.Car => _archives.SendCarAsync(download, route, roots),
                     _ => _kubo.RenderAsync(download, entry.Cid, "", roots),
                 });
             case ErrorRoute { Status: 404 } when format == ResponseFormat.Car && download.HasHolders:
-                return new(_archives.SendCarAsync(download, download.Root.ToString(), mayBeAbsent: true));
+                return new(_archives.SendCarAsync(download, route, download.Root.ToString()));
             default:
                 throw new ContentException(((ErrorRoute)route).Status, ((ErrorRoute)route).Message);
         }
