@@ -1,3 +1,4 @@
+using Cluster.Ctl.Mirroring;
 using Ipld;
 
 namespace Cluster.Ctl.Commands;
@@ -11,7 +12,7 @@ internal sealed class UnchangedFileStream(FileStream file, Func<Exception> creat
     /// <summary>A large upload should fail early, but each comparison can be a round trip on a network drive.</summary>
     private const long BytesBetweenChecks = 16 << 20;
 
-    private readonly (long Length, DateTime Time) _opened = ReadState(file);
+    private readonly (long Length, FileTime Time) _opened = ReadState(file);
     private readonly FileStream _file = file;
     private long _read;
     private long _checked;
@@ -28,12 +29,19 @@ internal sealed class UnchangedFileStream(FileStream file, Func<Exception> creat
     protected override void OnRead(ReadOnlySpan<byte> data)
     {
         _read += data.Length;
-        if (!data.IsEmpty && _read < _opened.Length && _read - _checked < BytesBetweenChecks)
+
+        // The read that finds the end of the file brings no bytes that the last comparison has not covered.
+        var isDue = _read >= _opened.Length ? _read > _checked : data.IsEmpty || _read - _checked >= BytesBetweenChecks;
+        if (!isDue)
             return;
         _checked = _read;
         if (ReadState(_file) != _opened)
             throw createError();
     }
 
-    private static (long Length, DateTime Time) ReadState(FileStream open) => (open.Length, File.GetLastWriteTimeUtc(open.SafeFileHandle));
+    private static (long Length, FileTime Time) ReadState(FileStream open)
+    {
+        var (stamp, error) = FileStamp.Read(open.SafeFileHandle);
+        return error is null ? (stamp.Size, stamp.Modified) : throw new IOException(error.Text);
+    }
 }
