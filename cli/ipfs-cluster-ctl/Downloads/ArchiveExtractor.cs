@@ -215,18 +215,17 @@ internal sealed class ArchiveExtractor(string target)
     private void SetTimeAndMode(SavedEntry entry, string path)
     {
         var isDirectory = entry.Type == TarEntryType.Directory;
-        FileSystemInfo file = isDirectory ? new DirectoryInfo(path) : new FileInfo(path);
         try
         {
-            if (entry.Type != TarEntryType.SymbolicLink)
-                file.LastWriteTimeUtc = entry.Time;
-            else if (!ForWindows)
+            if (!ForWindows)
                 CLibrary.SetModified(path, Mirroring.FileTime.FromDate(entry.Time));
+            else if (entry.Type != TarEntryType.SymbolicLink)
+                (isDirectory ? (FileSystemInfo)new DirectoryInfo(path) : new FileInfo(path)).LastWriteTimeUtc = entry.Time;
 
             // Content without a stored mode arrives with the default one, and then the user's umask decides.
             var isStored = entry.Mode != (isDirectory ? DefaultDirectoryMode : DefaultFileMode);
             if (isStored && !ForWindows && entry.Type != TarEntryType.SymbolicLink)
-                file.UnixFileMode = entry.Mode;
+                File.SetUnixFileMode(path, entry.Mode);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException)
         {
