@@ -41,6 +41,31 @@ public sealed class DownloadTests : IDisposable
     }
 
     [Theory]
+    [InlineData("link/../saved", "far/saved")]
+    [InlineData("link/..", "far/a")]
+    [InlineData("link/../inner/", "far/inner/a")]
+    public async Task Two_dots_after_a_symbolic_link_lead_where_the_system_goes(string output, string expected)
+    {
+        Directory.CreateSymbolicLink($"{_folder}/link", Directory.CreateDirectory($"{_folder}/far/inner").FullName);
+        await using var peer = new StubPeer(Json(Encoding.ASCII.GetString(Pack("a/", "a/b"))));
+
+        var run = await TerminalRun.InProcessAsync(peer, $"get -o {_folder}/{output} {Cid}/a");
+
+        Assert.Equal(new CtlResult(0, $"saved {_folder}/{expected} (1 file, 3 B)\n", ""), run);
+        Assert.Equal("a/b", File.ReadAllText($"{_folder}/{expected}/b"));
+        Assert.Equal(["far", "link"], Directory.GetFileSystemEntries(_folder).Select(Path.GetFileName).Order());
+    }
+
+    [Fact]
+    public void Two_dots_keep_their_spelling_after_a_directory_and_are_an_error_after_a_missing_one()
+    {
+        Directory.CreateDirectory($"{_folder}/real");
+
+        Assert.Equal($"{_folder}/real/../x", Commands.ContentCommands.ChooseTarget($"{_folder}/real/../x", "a"));
+        Assert.Throws<CommandException>(() => Commands.ContentCommands.ChooseTarget($"{_folder}/missing/../x", "a"));
+    }
+
+    [Theory]
     [InlineData("a")]
     [InlineData("a>/nowhere")]
     public async Task A_single_entry_becomes_the_target(string entry)

@@ -1,5 +1,6 @@
 using Cluster.CommandLine;
 using Cluster.Ctl.Downloads;
+using Cluster.Ctl.Mirroring;
 using Cluster.Ctl.Output;
 using Cluster.Model;
 using Cluster.Web;
@@ -119,6 +120,10 @@ internal static class ContentCommands
     {
         if (output == "-")
             throw new CommandException(string.Empty, "get saves to a file. To print to standard output, use \"cat\".");
+
+        // .NET would read a ".." after a symbolic link differently from the system. Any other path keeps the user's spelling.
+        if (output.Length > 0 && DirectoryArgument.GetFullPath(output) is var resolved && resolved != Path.GetFullPath(output))
+            output = resolved;
         var target = output.Length == 0 ? name : Directory.Exists(output) ? Path.Join(output, name)
             : output.TrimEnd('/', Path.DirectorySeparatorChar);
         if (FileStatus.Read(target).Error is null)
