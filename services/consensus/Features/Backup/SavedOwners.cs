@@ -17,8 +17,8 @@ internal sealed class SavedOwners(AccessList access, Api.RestoreOptions options)
 
     /// <summary>Returns the note for a saved user who is not the present one of that name; null if that does not hold or matter.</summary>
     public string? FindNamesake(User saved) => FindRival(saved.Name) is { } present && present.Created != saved.Created
-        ? $"the cluster has another user of this name, so the saved user's pins and sites stay with {NamesakeRule.GetFormerName(present)}. "
-            + "\"users handover\" passes them on"
+        ? "the cluster has another user of this name. If the saved user owns pins or sites, they stay with "
+            + $"{NamesakeRule.GetFormerName(present)}, and \"users handover\" passes them on"
         : null;
 
     /// <summary>Returns a saved request with the owner to whom it comes back.</summary>
