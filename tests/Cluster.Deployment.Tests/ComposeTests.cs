@@ -46,7 +46,7 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
         Assert.Equal(token, await ReadTokenAsync("tracker"));
         var log = await ComposeAsync("logs");
         Assert.Contains("starting Cluster.Micro", log);
-        Assert.DoesNotMatch("derived from the cluster secret|without mutual TLS|has no effect|go-libp2p Resource|pebble", log);
+        Assert.DoesNotMatch("without mutual TLS|has no effect|go-libp2p Resource|pebble", log);
     }
 
     [ContainerFact]

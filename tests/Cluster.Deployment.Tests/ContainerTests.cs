@@ -32,7 +32,6 @@ public sealed class ContainerTests(Containers containers)
             await containers.UntilAsync("peer: ok", "exec", peer, "ipfs-cluster-service", "health", "--ready");
             var log = (await Command.TryRunAsync("podman", ["logs", peer], containers.Variables)).Error;
             Assert.Contains("listens on http://0.0.0.0:9200 without mutual TLS", log, StringComparison.Ordinal);
-            Assert.DoesNotContain("derived from the cluster secret", log, StringComparison.Ordinal);
 
             using var http = new HttpClient { DefaultRequestVersion = new Version(2, 0), DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
             var url = $"http://{(await containers.PodmanAsync("port", ipfs, "9200/tcp")).Trim()}/ipfscluster.v1.Cluster/Version";

@@ -116,11 +116,11 @@ public sealed class EndpointTests
     }
 
     [Fact]
-    public async Task Without_a_cluster_secret_no_service_listens_on_TCP()
+    public async Task Without_a_token_of_its_own_no_service_listens_on_TCP()
     {
-        await using var peer = new TestPeer(new() { ["CLUSTER_TRACKER_ENDPOINT"] = "127.0.0.1:0" }, withSecret: false);
+        await using var peer = new TestPeer(new() { ["CLUSTER_TRACKER_ENDPOINT"] = "127.0.0.1:0" }, withToken: false);
         var error = await Assert.ThrowsAsync<StartupException>(() => peer.StartAsync(ServiceName.Tracker));
-        Assert.Contains("cluster.secret", error.Message, StringComparison.Ordinal);
+        Assert.Contains(ServiceToken.MissingError, error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -213,11 +213,9 @@ public sealed class EndpointTests
     }
 
     [Fact]
-    public void The_token_depends_on_the_secret_alone()
+    public void A_header_must_have_the_exact_token()
     {
-        var token = ServiceToken.FromSecret(new byte[32]);
-        Assert.Equal(token.Value, ServiceToken.FromSecret(new byte[32]).Value);
-        Assert.NotEqual(token.Value, ServiceToken.FromSecret([1, .. new byte[31]]).Value);
+        var token = ServiceToken.Load(new("/"), _ => new string('a', 32))!;
         Assert.True(token.Matches("Bearer " + token.Value));
         Assert.False(token.Matches("Bearer " + token.Value.ToUpperInvariant()));
         Assert.False(token.Matches(null));

@@ -32,7 +32,7 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     public async ValueTask DisposeAsync() => await Peer.DisposeAsync();
 
     [Fact]
-    public async Task A_random_token_replaces_the_one_that_followers_can_derive()
+    public async Task A_renewed_token_replaces_the_earlier_one()
     {
         ServiceToken.WriteRandom(_folder);
         await StartAsync($"http://{_address}");
@@ -45,19 +45,10 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_peer_without_a_token_accepts_the_derived_one_and_warns()
-    {
-        await StartAsync($"http://{_address}");
-
-        await CallAsync(Peer.Channels);
-        Assert.Contains(ServiceToken.DerivedWarning, Log);
-    }
-
-    [Fact]
     public void The_variable_takes_precedence_over_the_file()
     {
         ServiceToken.WriteRandom(_folder);
-        Assert.Equal(Token, ServiceToken.Load(_folder, _ => Token, [])!.Value);
+        Assert.Equal(Token, ServiceToken.Load(_folder, _ => Token)!.Value);
     }
 
     [Theory]
@@ -66,7 +57,7 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     public void A_token_file_may_have_a_byte_order_mark_and_Windows_line_ends(string encoding)
     {
         File.WriteAllText(_folder.ServiceToken, Token + "\r\n", Encoding.GetEncoding(encoding));
-        Assert.Equal(Token, ServiceToken.Load(_folder, _ => null, [])!.Value);
+        Assert.Equal(Token, ServiceToken.Load(_folder, _ => null)!.Value);
     }
 
     [Theory]
@@ -76,8 +67,8 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     public void An_invalid_token_is_an_error_and_no_reason_to_derive_one(string text)
     {
         File.WriteAllText(_folder.ServiceToken, text);
-        Assert.Contains(_folder.ServiceToken, Assert.Throws<StartupException>(() => ServiceToken.Load(_folder, _ => null, [1])).Message);
-        Assert.Contains(ServiceToken.Variable, Assert.Throws<StartupException>(() => ServiceToken.Load(_folder, _ => text, [1])).Message);
+        Assert.Contains(_folder.ServiceToken, Assert.Throws<StartupException>(() => ServiceToken.Load(_folder, _ => null)).Message);
+        Assert.Contains(ServiceToken.Variable, Assert.Throws<StartupException>(() => ServiceToken.Load(_folder, _ => text)).Message);
     }
 
     [Fact]
@@ -103,7 +94,7 @@ public sealed class TcpEndpointTests : IAsyncLifetime
         var clock = new FakeTimeProvider();
         using var channels = new ServiceChannels(
             new ServiceEndpoints(Peer.Folder, _variables.GetValueOrDefault),
-            ServiceToken.Load(_folder, _variables.GetValueOrDefault, []),
+            ServiceToken.Load(_folder, _variables.GetValueOrDefault),
             ServiceTls.FromEnvironment(_variables.GetValueOrDefault, timeProvider: clock));
 
         // The certificate is its own authority, so a call succeeds only if both sides have the same one.
@@ -173,7 +164,7 @@ public sealed class TcpEndpointTests : IAsyncLifetime
     {
         using var channels = new ServiceChannels(
             new ServiceEndpoints(Peer.Folder, variables.GetValueOrDefault),
-            ServiceToken.Load(_folder, variables.GetValueOrDefault, []),
+            ServiceToken.Load(_folder, variables.GetValueOrDefault),
             ServiceTls.FromEnvironment(variables.GetValueOrDefault));
         await CallAsync(channels);
     }

@@ -19,16 +19,16 @@ internal sealed class TestPeer : IAsyncDisposable
     private readonly List<WebApplication> applications = [];
     private static int addresses;
 
-    public TestPeer(Dictionary<string, string>? environment = null, bool withSecret = true)
+    public TestPeer(Dictionary<string, string>? environment = null, bool withToken = true)
     {
         this.environment = environment ?? [];
         Folder = Directory.CreateTempSubdirectory("hosting-").FullName;
         log = new LogOutput([LogText], LogFormat.Plain, [], TimeProvider.System);
-        var configuration = DefaultConfiguration.Defaults("crdt", "pebble", withSecret ? secret : ReadOnlyMemory<byte>.Empty, new ConfigurationContext { Folder = Folder });
+        var configuration = DefaultConfiguration.Defaults("crdt", "pebble", secret, new ConfigurationContext { Folder = Folder });
         File.WriteAllText(Path.Combine(Folder, "service.json"), configuration.ToJson());
         Endpoints = new ServiceEndpoints(Folder, name => this.environment.GetValueOrDefault(name));
         Channels = new ServiceChannels(
-            Endpoints, withSecret ? ServiceToken.FromSecret(secret) : null, clock: new NoTimeoutTimeProvider(),
+            Endpoints, withToken ? ServiceToken.WriteRandom(new(Folder)) : null, clock: new NoTimeoutTimeProvider(),
             consul: ConsulAgent.FromEnvironment(name => this.environment.GetValueOrDefault(name), "one"));
     }
 

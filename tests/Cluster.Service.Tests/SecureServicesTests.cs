@@ -2,6 +2,7 @@ using Cluster.CommandLine;
 using Cluster.Hosting;
 using Cluster.Hosting.Configuration;
 using Cluster.Service.Commands;
+using Cluster.Testing.LocalIpfs;
 
 namespace Cluster.Service.Tests;
 
@@ -20,8 +21,7 @@ public sealed class SecureServicesTests : IAsyncLifetime
     [Fact]
     public async Task Token_and_key_are_private_and_stay_until_they_are_renewed()
     {
-        var derived = await RunAsync(0, "service-token");
-        Assert.Contains(ServiceToken.DerivedWarning, derived.Error);
+        Assert.Contains(ServiceToken.MissingError, (await RunAsync(1, "service-token")).Error);
 
         var certificate = new ServiceCertificate(_folder);
         Assert.Contains($"CLUSTER_TLS_CLIENT_CA_FILE={certificate.CertificatePath}\n", (await RunAsync(0, "secure-services")).Output);
@@ -29,7 +29,6 @@ public sealed class SecureServicesTests : IAsyncLifetime
         var first = files.Select(File.ReadAllText).ToArray();
         Assert.All(files, file => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
         Assert.Equal((first[0], ""), await RunAsync(0, "service-token"));
-        Assert.NotEqual(derived.Output, first[0]);
 
         await RunAsync(0, "secure-services", "localhost");
         Assert.Contains("--renew", (await RunAsync(1, "secure-services", "peer.example")).Error);
@@ -48,6 +47,17 @@ public sealed class SecureServicesTests : IAsyncLifetime
 
         Assert.Contains("lock", (await RunAsync(1, "secure-services")).Error);
         Assert.False(File.Exists(_folder.ServiceToken));
+    }
+
+    [Fact]
+    public async Task A_peer_that_listens_on_TCP_makes_a_token_that_no_other_member_can_compute()
+    {
+        using var port = PortReservation.Take();
+        var variables = new Dictionary<string, string> { [ServiceName.Monitor.EndpointVariable] = $"http://127.0.0.1:{port.First}" };
+        await using var daemon = ServiceProcessFixture.Start(_folder.Root, ["daemon"], variables);
+        await daemon.ReadyAsync();
+
+        Assert.Equal((await File.ReadAllTextAsync(_folder.ServiceToken), ""), await RunAsync(0, "service-token"));
     }
 
     [Fact]

@@ -32,7 +32,7 @@ internal sealed class RunningPeer : IDisposable
         if (ServiceName.All.Any(service => endpoints.GetTarget(service) is ServiceEndpoint.Tcp))
         {
             var (configuration, _) = await ConfigurationFile.LoadAsync(run.Folder.Root, environment, checkTlsFiles: false, static _ => { }, cancellationToken);
-            token = ServiceToken.Load(run.Folder, environment.GetValueOrDefault, configuration.Cluster.Secret.Span);
+            token = ServiceToken.Load(run.Folder, environment.GetValueOrDefault);
             consul = ConsulAgent.FromEnvironment(environment.GetValueOrDefault, configuration.Cluster.PeerName);
         }
         else if (!Directory.Exists(endpoints.SocketFolder))

@@ -1,6 +1,5 @@
 using Cluster.CommandLine;
 using Cluster.Hosting;
-using Cluster.Hosting.Configuration;
 
 namespace Cluster.Service.Commands;
 
@@ -21,13 +20,8 @@ internal static class ServiceTokenCommand
 
     private static async Task<int> RunAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
-        var environment = invocation.Channels.Environment;
-        var (configuration, _) = await ConfigurationFile.LoadAsync(
-            run.Folder.Root, environment, checkTlsFiles: false, static _ => { }, cancellationToken);
-        var token = ServiceToken.Load(run.Folder, environment.GetValueOrDefault, configuration.Cluster.Secret.Span)
-            ?? throw new StartupException("reading the service token", "there is none: run \"ipfs-cluster-service secure-services\"");
-        if (token.IsDerived)
-            await invocation.Error.PrintAsync($"warning: {ServiceToken.DerivedWarning}\n");
+        var token = ServiceToken.Load(run.Folder, invocation.Channels.Environment.GetValueOrDefault)
+            ?? throw new StartupException("reading the service token", ServiceToken.MissingError);
         await invocation.Output.PrintAsync(token.Value + "\n");
         return 0;
     }

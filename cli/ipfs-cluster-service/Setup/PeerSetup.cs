@@ -42,7 +42,7 @@ internal sealed class PeerSetup(
         if (!KuboSetup.HasRun(configuration))
             RecordInvite(configuration);
         if (!File.Exists(folder.ServiceToken))
-            InitCommand.Try("saving the service token", folder.ServiceToken, () => ServiceToken.WriteRandom(folder));
+            ServiceToken.WriteRandom(folder);
         Write(folder.Configuration, configuration.ToJson());
         notify($"configuration written to {folder.Configuration}.");
     }

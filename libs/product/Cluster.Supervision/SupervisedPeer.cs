@@ -102,7 +102,9 @@ public sealed class SupervisedPeer : IDisposable
             variables[ConfigurationFile.FetchedVariable] = path;
         }
 
-        var token = ServiceToken.Load(start.Folder, environment.GetValueOrDefault, start.Configuration.Cluster.Secret.Span);
+        var token = ServiceToken.Load(start.Folder, environment.GetValueOrDefault);
+        if (token is null && ServiceName.All.Any(service => endpoints.Get(service) is ServiceEndpoint.Tcp))
+            token = ServiceToken.WriteRandom(start.Folder);
         using var consul = ConsulAgent.FromEnvironment(environment.GetValueOrDefault, start.Configuration.Cluster.PeerName);
         using var channels = new ServiceChannels(endpoints, token, ServiceTls.FromEnvironment(environment.GetValueOrDefault), consul: consul);
         await using var ports = new KuboPortRelay(TimeProvider.System, loggers.CreateLogger("service"));

@@ -112,6 +112,7 @@ public sealed class ConsulTests
     private static async Task<PeerProcess> InitialiseAsync(IpfsDaemon ipfs, ConsulServer consul)
     {
         var peer = await ClusterBuilder.DefaultPeers().CreatePeerAsync(ipfs.ApiMultiaddress);
+        ServiceToken.WriteRandom(new(peer.Folder));
         foreach (var (name, value) in consul.Variables)
             peer.Variables[name] = value;
         return peer;

@@ -12,37 +12,33 @@ public sealed class ServiceToken
     /// <summary>The variable with the token, for services that share no configuration folder.</summary>
     public const string Variable = "CLUSTER_SERVICE_TOKEN";
 
-    /// <summary>The warning about a token that <see cref="IsDerived"/>.</summary>
-    public const string DerivedWarning = "the service token is derived from the cluster secret, so all peers and followers can compute it: "
-        + $"stop the peer and run \"ipfs-cluster-service secure-services\", or set {Variable}";
+    /// <summary>The error of a peer that needs a token and has none.</summary>
+    public const string MissingError = "this peer has no token for calls over TCP: stop it and run "
+        + $"\"ipfs-cluster-service secure-services\", or give all its services the same {Variable}";
 
     private const int MinLength = 32;
     private const int MaxLength = 1024;
 
-    private readonly Lazy<string> value;
-    private readonly Lazy<byte[]> header;
+    private readonly byte[] header;
 
-    private ServiceToken(Lazy<string> value)
+    private ServiceToken(string value)
     {
-        this.value = value;
-        header = new(() => Encoding.ASCII.GetBytes("Bearer " + value.Value));
+        Value = value;
+        header = Encoding.ASCII.GetBytes("Bearer " + value);
     }
 
     /// <summary>The token.</summary>
-    public string Value => value.Value;
+    public string Value { get; }
 
-    /// <summary>Whether the token comes from the cluster secret, because the peer has none of its own.</summary>
-    public bool IsDerived { get; private init; }
-
-    /// <summary>Returns the token of the variable, else that of the folder, else one derived from the secret; null without a secret.</summary>
+    /// <summary>Returns the token of the variable, else that of the folder; null if there is neither.</summary>
     /// <exception cref="StartupException">The token is invalid, or its file cannot be read.</exception>
-    public static ServiceToken? Load(ConfigurationFolder folder, Func<string, string?> environment, ReadOnlySpan<byte> clusterSecret)
+    public static ServiceToken? Load(ConfigurationFolder folder, Func<string, string?> environment)
     {
         if (environment(Variable) is { } text)
             return Parse(text, Variable);
         var path = folder.ServiceToken;
         if (!ConfigurationFolder.MayExist(path))
-            return clusterSecret.IsEmpty ? null : FromSecret(clusterSecret);
+            return null;
         try
         {
             return Parse(File.ReadAllText(path), path);
@@ -53,35 +49,28 @@ public sealed class ServiceToken
         }
     }
 
-    /// <summary>Writes a new random token to the folder.</summary>
-    public static void WriteRandom(ConfigurationFolder folder) =>
-        ConfigurationFolder.WriteSecret(folder.ServiceToken, RandomNumberGenerator.GetHexString(64, lowercase: true) + "\n");
-
-    /// <summary>Derives the token by HKDF with SHA-256.</summary>
-    /// <param name="clusterSecret">The 32 bytes of <c>cluster.secret</c>.</param>
-    public static ServiceToken FromSecret(ReadOnlySpan<byte> clusterSecret)
+    /// <summary>Writes a new random token to the folder, and returns it.</summary>
+    /// <exception cref="StartupException">The file cannot be written.</exception>
+    public static ServiceToken WriteRandom(ConfigurationFolder folder)
     {
-        if (clusterSecret.IsEmpty)
-            throw new ArgumentException("There is no cluster secret to derive a token from.", nameof(clusterSecret));
-
-        // Deriving loads OpenSSL, which costs each process 0.7 MB. A peer whose services use Unix sockets never needs the token.
-        var secret = clusterSecret.ToArray();
-        return new ServiceToken(new Lazy<string>(() => Derive(secret))) { IsDerived = true };
+        var token = new ServiceToken(RandomNumberGenerator.GetHexString(64, lowercase: true));
+        try
+        {
+            ConfigurationFolder.WriteSecret(folder.ServiceToken, token.Value + "\n");
+            return token;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new StartupException("saving the service token", ConfigurationFile.Reason(folder.ServiceToken, error), error);
+        }
     }
 
     /// <summary>Whether an <c>authorization</c> header contains the token. Runs in constant time.</summary>
     public bool Matches(string? authorization) =>
-        authorization is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(authorization), header.Value);
-
-    private static string Derive(byte[] clusterSecret)
-    {
-        Span<byte> token = stackalloc byte[32];
-        HKDF.DeriveKey(HashAlgorithmName.SHA256, clusterSecret, token, [], "ipfscluster.v1 services"u8);
-        return Convert.ToHexStringLower(token);
-    }
+        authorization is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(authorization), header);
 
     private static ServiceToken Parse(string text, string source) =>
         text.Trim() is { Length: >= MinLength and <= MaxLength } value && !value.AsSpan().ContainsAnyExceptInRange('!', '~')
-            ? new ServiceToken(new Lazy<string>(value))
+            ? new ServiceToken(value)
             : throw new StartupException("reading the service token", $"{source} must hold {MinLength} to {MaxLength} ASCII characters without spaces");
 }

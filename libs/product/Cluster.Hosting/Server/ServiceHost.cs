@@ -147,7 +147,7 @@ public static class ServiceHost
         // Others learn from Consul which port the system has chosen.
         if (consul is not null && endpoint is ServiceEndpoint.Tcp { Port: 0 } chosen)
             endpoint = chosen with { Host = IPAddress.Loopback.ToString() };
-        var token = ServiceToken.Load(new ConfigurationFolder(options.Folder), options.Variable, configuration.Cluster.Secret.Span);
+        var token = ServiceToken.Load(new ConfigurationFolder(options.Folder), options.Variable);
         var tls = ServiceTls.FromEnvironment(options.Variable, loggers.CreateLogger("service"));
         Lifetime.MemoryBudget.Current = Lifetime.MemoryBudget.Measure(configuration.Machine);
         var health = new ServiceHealth();
@@ -213,11 +213,8 @@ public static class ServiceHost
         var application = builder.Build();
         if (endpoint is ServiceEndpoint.Tcp)
         {
-            var required = token ?? throw new StartupException(
-                $"opening the {options.Service} endpoint {endpoint}",
-                "calls over TCP need a token, and there is no cluster.secret to derive one from: run \"ipfs-cluster-service secure-services\", or use a unix: endpoint");
-            if (required.IsDerived)
-                ServiceHostLog.DerivedToken(context.Logger("service"), options.Service, endpoint);
+            var required = token
+                ?? throw new StartupException($"opening the {options.Service} endpoint {endpoint}", ServiceToken.MissingError);
             application.Use(next => http => ServiceTokenMiddleware.InvokeAsync(http, required, next));
         }
 
@@ -249,9 +246,6 @@ internal static partial class ServiceHostLog
 
     [LoggerMessage(EventId = 9402, Level = LogLevel.Information, Message = "{Text}")]
     public static partial void Stopping(ILogger logger, string text);
-
-    [LoggerMessage(EventId = 9403, Level = LogLevel.Warning, Message = "the {Service} service listens on {Endpoint}, and " + ServiceToken.DerivedWarning)]
-    public static partial void DerivedToken(ILogger logger, ServiceName service, ServiceEndpoint endpoint);
 
     [LoggerMessage(EventId = 9404, Level = LogLevel.Warning, Message = "the {Service} service listens on {Endpoint} without mutual TLS: "
         + "use https and the variables that \"ipfs-cluster-service secure-services\" prints")]
