@@ -26,6 +26,7 @@ public sealed record PinningRequest
     private const string UploadKey = "upload";
     private const string FirstTimeKey = "since";
     private const string HandedOverKey = "handed";
+    private const string HandoverTimeKey = "handed-at";
 
     private static readonly long MaxMilliseconds = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
@@ -91,7 +92,7 @@ public sealed record PinningRequest
     /// <summary>Whether an administrator has given the request to its owner. The owner's limits then never make it fail.</summary>
     public bool IsHandedOver { get; init; }
 
-    /// <summary>The time of that handover in milliseconds since 1970; 0 if it is not recorded, for which the entry has a 1.</summary>
+    /// <summary>The time of that handover in milliseconds since 1970; 0 if it is not recorded.</summary>
     public long HandoverMilliseconds { get; init; }
 
     /// <summary>The time at which the owner has made or received the request; null after a handover without a recorded time.</summary>
@@ -145,7 +146,7 @@ public sealed record PinningRequest
                 RetainedSize = Math.Max(0, ReadNumber(metadata, RetainedSizeKey)),
                 FirstMicroseconds = Math.Max(0, ReadNumber(metadata, FirstTimeKey)),
                 IsHandedOver = metadata.ContainsKey(HandedOverKey),
-                HandoverMilliseconds = ReadNumber(metadata, HandedOverKey) is > 1 and var milliseconds ? milliseconds : 0,
+                HandoverMilliseconds = Math.Max(0, ReadNumber(metadata, HandoverTimeKey)),
                 Failure = metadata.GetValueOrDefault(FailureKey, string.Empty),
                 Lineage = Lineage.Parse(metadata.GetValueOrDefault(LineageKey)),
                 Next = NextVersions.Parse(metadata.GetValueOrDefault(NextKey)),
@@ -225,7 +226,9 @@ public sealed record PinningRequest
         if (Next != default)
             yield return new(NextKey, Next.ToString());
         if (IsHandedOver)
-            yield return new(HandedOverKey, Math.Max(1, HandoverMilliseconds).ToString(CultureInfo.InvariantCulture));
+            yield return new(HandedOverKey, "1");
+        if (HandoverMilliseconds > 0)
+            yield return new(HandoverTimeKey, HandoverMilliseconds.ToString(CultureInfo.InvariantCulture));
         if (Failure.Length == 0)
             yield break;
         yield return new(FailureKey, Failure);
