@@ -122,7 +122,7 @@ public sealed class OwnKuboUpgradeTests(ReleasedProgramsFixture released) : ICla
         Path.Combine(Path.GetDirectoryName(peer.Program)!, "ipfs-cluster-ctl"), ["--host", $"{peer.Rest}", .. command]);
 
     /// <summary>The output may also have a note, such as that about a single copy.</summary>
-    private static string FindCid(string output) => output.Split('\n').Single(static line => Cid.TryParse(line, out _));
+    private static string FindCid(string output) => output.Split('\n').Single(static line => Cid.TryParse(line, out _, out _));
 
     private static Task StartAsync(PeerProcess peer, params string[] options) =>
         peer.StartDaemonAsync(["--init", "--with-ipfs", "--ipfs-network", "local", .. options]);
