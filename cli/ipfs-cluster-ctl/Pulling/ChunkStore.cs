@@ -103,6 +103,22 @@ internal sealed class ChunkStore : IDisposable
         {
             // The pull goes on with more memory. It tells the user about that directory when it cannot save its state there.
             _directory = null;
+            MoveIntoMemory();
         }
+    }
+
+    /// <summary>Gives up the temporary file, because the journal of the pull needs room on the same disk.</summary>
+    private void MoveIntoMemory()
+    {
+        if (_file is null)
+            return;
+        var newest = _tail.ToArray();
+        _tail.SetLength(_fileBytes);
+        TreeCache.ReadExactly(_file, _tail.GetBuffer().AsSpan(0, (int)_fileBytes), 0);
+        _tail.Position = _fileBytes;
+        _tail.Write(newest);
+        _file.Dispose();
+        _file = null;
+        _fileBytes = 0;
     }
 }

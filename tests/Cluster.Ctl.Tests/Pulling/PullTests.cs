@@ -469,6 +469,20 @@ public sealed class PullTests : IDisposable
         Assert.All(chunks.Zip(contents), pair => Assert.True(store.Read(pair.First).AsSpan().SequenceEqual(pair.Second)));
     }
 
+    [MountFact]
+    public void Chunks_that_fill_their_disk_leave_its_room_to_the_journal()
+    {
+        using var disk = SmallDisk.Mount(1_500_000);
+        using var store = new ChunkStore(saved: null, disk.Folder);
+        var random = new Random(151);
+        var contents = Enumerable.Range(0, 100).Select(_ => random.GetItems<byte>([1, 2, 3], 40_000)).ToList();
+
+        var chunks = contents.ConvertAll(content => store.Append(writer => writer.Write(content)));
+
+        Assert.InRange(new DriveInfo(disk.Folder).AvailableFreeSpace, 1_000_000, long.MaxValue);
+        Assert.All(chunks.Zip(contents), pair => Assert.True(store.Read(pair.First).AsSpan().SequenceEqual(pair.Second)));
+    }
+
     private static byte[] CreateBytes(int length) =>
         [.. Enumerable.Range(0, length).SelectMany(static number => SHA256.HashData(BitConverter.GetBytes(number))).Take(length)];
 
