@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections;
 using System.Reflection;
 using Cluster.Consensus.PeerRpc.Codecs;
-using Cluster.Consensus.Pinning;
 using Cluster.Consensus.Tests.Backup;
 using Cluster.Contracts;
 using Cluster.Gateway.Json;

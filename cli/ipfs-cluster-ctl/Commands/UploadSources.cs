@@ -144,7 +144,8 @@ internal sealed class UploadSources
             throw new CommandException(string.Empty, "one of the paths is empty");
         if (FileStatus.Read(path).Error is not null && Model.PinLists.PinListItem.ParseTarget(path) is not null)
             throw new CommandException(string.Empty, $"{path}: no such file. To keep content that is in IPFS already, use \"pin add\".");
-        var (kind, full) = (FolderWalk.GetStatus(path).Kind, Mirroring.DirectoryArgument.GetFullPath(path));
+        var kind = FolderWalk.GetStatus(path).Kind;
+        var full = Mirroring.DirectoryArgument.GetFullPath(path);
         var name = Path.GetFileName(full);
         var target = FileStatus.Read(path, followLinks: true) is { Error: null } followed ? followed.Status.Kind : kind;
         if (kind == FileKind.Folder && !recursive)

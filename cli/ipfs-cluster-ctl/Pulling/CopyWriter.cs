@@ -1,7 +1,6 @@
 using Cluster.Contracts.Api.V1;
 using Cluster.Ctl.Commands;
 using Cluster.Ctl.Mirroring;
-using Ipld;
 
 namespace Cluster.Ctl.Pulling;
 

@@ -42,8 +42,8 @@ internal static class RequestTransfer
 
         // The receiver's ID stays if it can, because its share links and its clients refer to it.
         var kept = Array.Find(live, request => !RequestExpirer.MayBeExpiring(request, now)) ?? live.FirstOrDefault() ?? own;
-        var joined = (live.Length == 0 ? kept : live.Aggregate(Strengthen))
-            with { IsHandedOver = true, HandoverMilliseconds = given[0].HandoverMilliseconds };
+        var strongest = live.Length == 0 ? kept : live.Aggregate(Strengthen);
+        var joined = strongest with { IsHandedOver = true, HandoverMilliseconds = given[0].HandoverMilliseconds };
         keepsBoth |= kept.Id == own.Id && IsStronger(joined, own);
         return [GetJoined(kept), .. all.Where(request => request.Id != kept.Id).Select(GetOther)];
 
