@@ -1,6 +1,6 @@
 namespace Cluster.Ctl.Pulling;
 
-/// <summary>What the pulls have left in one local directory. The records of its files are on the disk.</summary>
+/// <summary>The recorded state of one local directory after earlier pulls. The records of its files are on the disk.</summary>
 internal sealed class DirectoryRecords
 {
     /// <summary>The records in the saved state.</summary>
