@@ -4,7 +4,7 @@ public sealed class HealthSummaryTests
 {
     [Theory]
     [InlineData("NO_SOURCE", "The repair of 3 pins waits for a holder to return, because no peer that responds has a copy.")]
-    [InlineData("NO_PEER", "The repair of 3 pins waits for another peer that may take a copy.")]
+    [InlineData("NO_PEER", "The repair of 3 pins waits for it to return, because no other peer may take a further copy.")]
     [InlineData("NO_ROOM", "The repair of 3 pins waits, because the other peers have too little free capacity.")]
     [InlineData("OFF", "Automatic repair is off on this peer. \"ipfs-cluster-ctl repair\" makes new copies of 3 pins.")]
     [InlineData("MAINTENANCE", "The repair of 3 pins waits for the end of the maintenance, at 2031-02-03T04:05:06Z.")]

@@ -133,6 +133,6 @@ internal static class CidArgument
         if (LooksLikeCid(text))
             return "It looks like one that is cut off or mistyped; copy it again from \"pin ls\".";
         var find = $"To find the CID of a pin by its name, use \"pin ls --search {UsageAdvice.Quote(text)}\".";
-        return Path.Exists(text) ? $"To upload the file, use \"add\". {find}" : find;
+        return Path.Exists(text) ? $"{find} To upload the local file of that name, use \"add\"." : find;
     }
 }

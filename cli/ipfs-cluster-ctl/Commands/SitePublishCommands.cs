@@ -142,9 +142,10 @@ internal static class SitePublishCommands
             throw new CommandException(string.Empty, $"{text} is a file. {advice}.");
         }
 
+        const string Advice = "Check the path. For a stored folder, give the CID that \"folder ls\" shows.";
         return CidArgument.IsContent(text)
             ? CidArgument.ResolveAsync(invocation, text, cancellationToken)
-            : throw new CommandException(string.Empty, $"\"{text}\" is neither a directory nor a CID. Check the path.");
+            : throw new CommandException(string.Empty, $"\"{text}\" is neither a directory nor a CID. {Advice}");
     }
 
     private static async Task FinishAsync(

@@ -56,7 +56,7 @@ internal static class OverviewOutput
         return repair.State switch
         {
             RepairState.NoSource => $"The repair of {pins} waits for a holder to return, because no peer that responds has a copy.",
-            RepairState.NoPeer => $"The repair of {pins} waits for another peer that may take a copy.",
+            RepairState.NoPeer => $"The repair of {pins} waits for it to return, because no other peer may take a further copy.",
             RepairState.NoRoom => $"The repair of {pins} waits, because the other peers have too little free capacity.",
             RepairState.Off => $"Automatic repair is off on this peer. \"ipfs-cluster-ctl repair\" makes new copies of {pins}.",
             RepairState.Maintenance => $"The repair of {pins} waits for the end of the maintenance, at {end}.",

@@ -86,7 +86,7 @@ public sealed class CopyCensusTests : IAsyncLifetime
         Assert.Equal((4, 1), (summary.Pins[PinHealth.Healthy], summary.OnOneMachine));
         var peers = Enumerable.Range(0, 3).Select(peer => new Contracts.Api.V1.Peer { Id = $"{TestPeer.Id(peer)}", Name = $"p{peer}" });
         var note = Assert.Single(Figures.MachineNotes.Find(summary.OnOneMachine, peers, _peer.Metrics.GetMachine));
-        Assert.StartsWith("All copies of 1 pin are on one machine (p0 and p1). ", note, StringComparison.Ordinal);
+        Assert.StartsWith("All copies of 1 pin are on one machine (p0, p1). ", note, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public static class MachineNotes
             return [];
         var machines = peers.GroupBy(peer => getMachine(Libp2p.PeerId.Parse(peer.Id))).ToList();
         var names = machines.Where(static machine => machine.Key is not null && machine.Count() > 1)
-            .Select(static machine => string.Join(" and ", machine.Select(GetName).Order(StringComparer.Ordinal).Take(MaxNames)));
+            .Select(static machine => string.Join(", ", machine.Select(GetName).Order(StringComparer.Ordinal).Take(MaxNames)));
         var advice = machines.Count > 1
             ? "\"ipfs-cluster-ctl rebalance start\" spreads the pins that it may move."
             : "Add a peer on another machine.";

@@ -109,7 +109,8 @@ public sealed record MoveStatus(MoveStage Stage, Move? Move = null, string Obsta
             return Completed;
         if (census.Copies.FirstOrDefault(CopyFacts.IsFaulty) is not { } faulty)
             return census.Copies.Any(CopyFacts.IsPending) ? new(MoveStage.Fetching) : Completed;
-        var text = $"the pin belongs on every peer, and one has no copy ({Describe(faulty)}); fix that peer, or ask for fewer copies";
+        var advice = faulty.State == CopyState.Absent ? "wait for that peer or start it" : "fix that peer";
+        var text = $"the pin belongs on every peer, but a peer has no copy ({Describe(faulty)}); {advice}, or ask for fewer copies";
         return census.Copies.All(CopyFacts.IsFaulty) ? NoSource(census) : FromFault(faulty, view, text);
     }
 
