@@ -136,9 +136,11 @@ internal sealed class SimRepo
         var count = Counts.Blocks;
         return () =>
         {
+            // A snapshot with the present counter is the present disk, as far as it has the same blocks.
+            var same = blocks.Intersect(count == Counts.Blocks ? _isWhole : []);
+            _proven.IntersectWith(same.Select(static block => block.Key.Cid.Multihash));
             _isWhole.Clear();
             _trash.Clear();
-            _proven.Clear();
             blocks.ForEach(block => _isWhole.TryAdd(block.Key, block.Value));
             Counts = Counts with { Blocks = count };
         };
