@@ -17,6 +17,8 @@ internal sealed class FakePeersetConsensus(IConsensus inner, PeerId self) : ICon
     /// <summary>Whether only members count, as in Raft mode.</summary>
     public bool HasExplicitPeerset { get; init; }
 
+    public bool LacksLeader { get; set; }
+
     /// <summary>The kinds of operations that the members understand. By default one member is of the first release.</summary>
     public IReadOnlySet<StateOperationKind> Kinds { get; set; } = OperationKinds.Current.Assumed;
 

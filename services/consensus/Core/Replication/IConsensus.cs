@@ -101,6 +101,9 @@ public interface IConsensus : IAsyncDisposable
     /// <summary>The leader in Raft mode, as far as this peer knows.</summary>
     PeerId? Leader => null;
 
+    /// <summary>Whether writes need a leader, and this peer knows none.</summary>
+    bool LacksLeader => false;
+
     /// <summary>Whether pins can be allocated to a peer. In modes without an explicit peerset, its metrics alone decide.</summary>
     bool IsMember(PeerId peer) => true;
 

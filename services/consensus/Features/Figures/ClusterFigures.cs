@@ -29,7 +29,7 @@ public sealed class ClusterFigures(
         };
         var members = consensus.HasExplicitPeerset ? await consensus.PeersAsync(cancellationToken) : [];
         figures.SeparatedMembers.Add(members.Where(member => !consensus.IsMember(member)).Select(static member => member.ToString()));
-        if (consensus is { HasExplicitPeerset: true, Leader: null })
+        if (consensus.LacksLeader)
         {
             figures.LeaderlessMembers = members.Count;
             figures.RespondingMembers = figures.Peers.Count(peer =>

@@ -28,8 +28,12 @@ public sealed class PlacementReader(
     public HashSet<PeerId> GetLivePeers() => [localPeer, .. metrics.Latest("ping").Select(static ping => ping.Peer)];
 
     /// <summary>Returns the share of the known members whose pings arrive.</summary>
-    public async ValueTask<Standing> GetStandingAsync(CancellationToken cancellationToken) =>
-        knownMembers.GetStanding(await knownMembers.GetQuorumAsync(cancellationToken), GetLivePeers());
+    /// <remarks>In Raft mode, a leader stands for a majority.</remarks>
+    public async ValueTask<Standing> GetStandingAsync(CancellationToken cancellationToken)
+    {
+        var quorum = await knownMembers.GetQuorumAsync(cancellationToken);
+        return consensus.LacksLeader ? quorum.GetStanding(GetLivePeers()) : knownMembers.GetStanding(quorum, GetLivePeers());
+    }
 
     /// <inheritdoc cref="PlacementView.GetRoom"/>
     public PeerRoom? GetRoom(PeerId peer) =>

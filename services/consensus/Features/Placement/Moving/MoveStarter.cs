@@ -122,6 +122,10 @@ public sealed class MoveStarter(
         var ipfsDown = holders.Intersect(live)
             .Where(peer => !metrics.IsServing(peer) || _ipfsDown.Contains(peer) || misses.IsFailing(peer));
         faults.Observe(missing, ipfsDown, hasMajority: standing == Standing.Majority);
+
+        // A write would wait for the end of the partition, and then replace holders that were well all the time.
+        if (consensus.LacksLeader)
+            return null;
         var present = placement.CreateView() with { Standing = standing, HasReceived = HasReceived };
         PeerId[] lost = [.. holders.Where(peer => faults.IsOverdue(peer) || present.IsRemoved(peer))];
         if (IsStarting && missing.Except(lost).Any())

@@ -85,6 +85,9 @@ public sealed class RaftConsensus : IConsensus
     /// <summary>The leader, as far as this peer knows.</summary>
     public PeerId? Leader => _node.Leader;
 
+    /// <inheritdoc/>
+    public bool LacksLeader => Leader is null;
+
     /// <summary>The present term, which grows with each election.</summary>
     public long Term => _node.Term;
 
