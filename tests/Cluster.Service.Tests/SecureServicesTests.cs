@@ -19,6 +19,13 @@ public sealed class SecureServicesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_directory_without_a_peer_is_not_taken_for_a_missing_token()
+    {
+        File.Delete(_folder.Configuration);
+        Assert.Contains("there is no configuration in", (await RunAsync(1, "service-token")).Error);
+    }
+
+    [Fact]
     public async Task Token_and_key_are_private_and_stay_until_they_are_renewed()
     {
         Assert.Contains(ServiceToken.MissingError, (await RunAsync(1, "service-token")).Error);

@@ -1,5 +1,6 @@
 using Cluster.CommandLine;
 using Cluster.Hosting;
+using Cluster.Hosting.Configuration;
 
 namespace Cluster.Service.Commands;
 
@@ -21,7 +22,9 @@ internal static class ServiceTokenCommand
     private static async Task<int> RunAsync(Invocation invocation, CommandContext run, CancellationToken cancellationToken)
     {
         var token = ServiceToken.Load(run.Folder, invocation.Channels.Environment.GetValueOrDefault)
-            ?? throw new StartupException("reading the service token", ServiceToken.MissingError);
+            ?? throw new StartupException("reading the service token", ConfigurationFolder.MayExist(run.Folder.Configuration)
+                ? ServiceToken.MissingError
+                : $"there is no configuration in {run.Folder.Root}: name the directory of the peer with --config");
         await invocation.Output.PrintAsync(token.Value + "\n");
         return 0;
     }
