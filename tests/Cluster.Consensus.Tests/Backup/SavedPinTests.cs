@@ -56,6 +56,8 @@ public sealed class SavedPinTests : IAsyncLifetime
         var owner = isAdopted ? "anna" : Consensus.Undo.NamesakeRule.GetFormerName(other);
         Assert.Equal(isAdopted ? Outcome.Present : Outcome.Skipped, records.Single(each => each is { Kind: "user", Name: "anna" }).Outcome);
         Assert.Equal((isAdopted, "diary"), (FindOwned("anna", 1) is not null, FindOwned(owner, 1)?.Options.Name));
+        using var snapshot = _new.State.CreateSnapshot();
+        Assert.True(!isAdopted || snapshot.Owned.FindNewest("anna", TestPeer.Cid(1))!.OwnedSince >= other.Created);
         Assert.Equal(owner, _new.State.Sites.Current.FindByName("blog")?.Owner);
         Assert.NotNull(_new.State.Folders.Current.Find(new(owner, "diary")));
         Assert.Equal(Outcome.Present, Assert.Single(await saved.RestorePinsAsync(_new, options)).Outcome);

@@ -54,6 +54,33 @@ public sealed class NamesakeEventTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_new_user_sees_no_late_event_about_a_pin_that_was_handed_over_at_an_unknown_time()
+    {
+        await Bob.PinAsync(_peer, 1, new() { Name = "old" });
+        await _peer.ForceAsync((Bob.FindRequest(_peer, 1)! with { IsHandedOver = true }).ToPin());
+        _peer.Clock.Advance(TimeSpan.FromSeconds(2));
+        await ReplaceBobAsync();
+
+        await Bob.UnpinAsync(_peer, 1);
+
+        Assert.Empty(ReadEvents());
+    }
+
+    [Fact]
+    public async Task A_pin_that_a_restore_has_given_to_a_namesake_has_events_and_an_undo_like_any_other()
+    {
+        await Bob.PinAsync(_peer, 1, new() { Name = "adopted" });
+        await Bob.UnpinAsync(_peer, 1);
+        await _peer.ForceAsync((await ReplaceBobAsync() with { FollowsNamesake = true }).ToPin());
+
+        await _peer.Get<PinRestorer>().RestoreAsync(PinScope.All.WithAdoption(true), TestPeer.Cid(1), default);
+        await Bob.UnpinAsync(_peer, 1);
+        await _peer.Get<PinRestorer>().RestoreAsync(Bob.GetScope(), TestPeer.Cid(1), default);
+
+        Assert.Equal(["pin.added adopted", "pin.removed adopted", "pin.added adopted"], ReadEvents());
+    }
+
+    [Fact]
     public async Task A_new_user_sees_no_late_event_about_the_site_of_a_namesake()
     {
         await _peer.AddSiteAsync(owner: "bob");

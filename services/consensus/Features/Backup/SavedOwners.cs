@@ -23,14 +23,15 @@ internal sealed class SavedOwners(AccessList access, Api.RestoreOptions options)
 
     /// <summary>Returns a saved request with the owner to whom it comes back.</summary>
     public PinningRequest Assign(PinningRequest request) =>
-        FindRival(request.Owner) is { } user && NamesakeRule.IsOfKnownNamesake(request, user)
+        options.AdoptPins ? NamesakeRule.Adopt(request, access)
+        : FindRival(request.Owner) is { } user && NamesakeRule.IsOfKnownNamesake(request, user)
             ? request with { Owner = NamesakeRule.GetFormerName(user) }
             : request with { Owner = GetOwner(request.Owner) };
 
     /// <summary>Returns a saved request, site or record of a folder with the owner to whom it comes back, and others unchanged.</summary>
     public Pin Assign(Pin record, GoTime now)
     {
-        if (PinningRequest.TryFromPin(record, out var request) && Assign(request!) is var assigned && assigned.Owner != request!.Owner)
+        if (PinningRequest.TryFromPin(record, out var request) && Assign(request!) is var assigned && assigned != request)
             return assigned.ToPin();
         if (SiteRecordCodec.ReadSite(record) is { } site && GetOwner(site.Owner) is var owner && owner != site.Owner)
             return (site with { Owner = owner }).ToPin();

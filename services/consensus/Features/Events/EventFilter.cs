@@ -76,15 +76,17 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
     {
         if (entry.Kind == JournalKind.Replaced || !access.Users.TryGetValue(name, out var user))
             return false;
-        return entry.Time < user.Created || (!user.AdoptsPins && ReadSubjectDate(entry) < user.Created
-            && (user.FollowsNamesake || access.Removals.Values.Any(removal => removal.User == name)));
+        return entry.Time < user.Created || (!user.AdoptsPins
+            && (user.FollowsNamesake || access.Removals.Values.Any(removal => removal.User == name))
+            && ReadSubjectDate(entry) < user.Created);
     }
 
     /// <summary>Returns the time since which the request or the site's version in an entry is its owner's; null for others.</summary>
+    /// <remarks>If an earlier release has not recorded that time, the date of the pin stands for it, which has whole seconds.</remarks>
     private static DateTimeOffset? ReadSubjectDate(in JournalEntry entry) => entry.Kind switch
     {
         JournalKind.RequestAdded or JournalKind.RequestUpdated or JournalKind.RequestRemoved or JournalKind.RequestFailed =>
-            OwnershipDate.Read(entry),
+            OwnershipDate.Read(entry) ?? PinRecord.Read(entry.Body.Span).Timestamp.ToDateTimeOffset().AddSeconds(1),
         JournalKind.Observed when Event.Parser.ParseFrom(entry.Body.Span) is { Site.Length: > 0, EventTime: { } made } =>
             made.ToDateTimeOffset(),
         _ => null,

@@ -27,6 +27,12 @@ public static class NamesakeRule
             ? removed with { Request = removed.Request with { Owner = GetFormerName(user) } }
             : removed;
 
+    /// <summary>Returns a request that the present user of its owner's name has from now on, whoever has made it.</summary>
+    public static PinningRequest Adopt(PinningRequest request, AccessList access) =>
+        access.Users.GetValueOrDefault(request.Owner) is { } user && !(request.OwnedSince >= user.Created)
+            ? request with { HandoverMilliseconds = user.Created.ToUnixTimeMilliseconds() + 1 }
+            : request;
+
     /// <summary>Returns whether a name had a request before the creation of a user who is known to have had a namesake.</summary>
     public static bool IsOfKnownNamesake(PinningRequest request, User user) => user.FollowsNamesake && request.OwnedSince < user.Created;
 

@@ -165,7 +165,9 @@ public sealed class RestorePlanner(PinStore state, RemovedPinReader reader, Cloc
     private List<RemovedRequest> FindMissing(PinScope? scope, Cid content, TimeSpan maxAge)
     {
         var removed = state.History.Requests.Find(content, maxAge)
-            .Select(each => scope is { AdoptsPins: true } ? each : NamesakeRule.Assign(each, state.Access.Current))
+            .Select(each => scope is { AdoptsPins: true }
+                ? each with { Request = NamesakeRule.Adopt(each.Request, state.Access.Current) }
+                : NamesakeRule.Assign(each, state.Access.Current))
             .Where(each => scope?.Owner is null || each.Request.Owner == scope.Owner).ToList();
         if (removed.Count == 0)
             return removed;

@@ -80,11 +80,11 @@ public static class RestoreRule
     /// <summary>Returns whether a user may undo a removal without an administrator: it must be the work of this very account.</summary>
     /// <remarks>
     /// A peer that was down dates a removal to its return, when another person may have got the name. For such a person, the request
-    /// must therefore be younger than the account too.
+    /// must therefore have been made or received after the creation of the account too.
     /// </remarks>
     public static bool MayUndo(User? user, RemovedRequest removed) =>
         user is not null && removed.RemovedBy == user.Name && removed.RemovedAt >= user.Created
-        && (!user.FollowsNamesake || removed.Request.Id.Created.ToDateTimeOffset() >= user.Created);
+        && (!user.FollowsNamesake || (removed.Request.OwnedSince ?? removed.Request.Id.Created.ToDateTimeOffset()) >= user.Created);
 
     /// <summary>
     /// Returns the timestamp after an undo. The pin keeps its date and its place in lists, but for the second that <see cref="Redate"/>
