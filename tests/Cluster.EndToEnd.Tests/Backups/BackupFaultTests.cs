@@ -88,12 +88,9 @@ public sealed class BackupFaultTests(ReleasedProgramsFixture released) : IClassF
     [KuboFact]
     public async Task A_holder_of_the_last_release_sends_and_takes_blocks_and_hides_the_record()
     {
-        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().StartAsync();
+        await using var cluster = await ClusterBuilder.Peers(2).WithoutRepinning().WithRelease(released.Service).StartAsync();
+        await ReleasedProgramsFixture.UpgradeAllButLastAsync(cluster);
         var (contact, older) = (cluster.Members[0], cluster.Members[1]);
-        await older.Peer.StopDaemonAsync();
-        older.Peer.Program = released.Service;
-        await older.Peer.StartDaemonAsync();
-        await cluster.WaitUntilCompleteAsync();
         var (cid, bytes) = await AddAsync(contact, older);
 
         await RunAsync(contact, "backup create backup");

@@ -92,17 +92,19 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
     public async Task A_holder_of_the_last_release_proves_its_copy_of_a_delta()
     {
         const string Resume = "add -Q --resume --rmin 3 --rmax 3 --cid-version 1 -s size-512 mixed";
-        await ReplaceAsync(released.Service);
-        var key = await peers.AddUserAsync("mixed");
+        await using var cluster = await ClusterBuilder.Peers(3).WithKeys().WithRelease(released.Service).StartAsync();
+        await ReleasedProgramsFixture.UpgradeAllButLastAsync(cluster);
+        var older = cluster.Peers[2];
+        var key = await cluster.Peer.AddUserAsync(cluster.AdminKey, "mixed");
+        await peers.UntilAsync(async () => (await peers.TryRunAsync(key, "users ls --me", older.RestPort)).Output.Contains("mixed"));
         var bytes = peers.Write("mixed", CreateFile(100 * 512));
-        var earlier = ReadCid(await peers.RunAsync(key, Resume, Members[2].Peer.RestPort));
+        var earlier = ReadCid(await peers.RunAsync(key, Resume, older.RestPort));
 
         bytes = peers.Write("mixed", [.. bytes, 1]);
-        var output = await peers.RunAsync(key, Resume.Replace("--resume", $"--base {earlier}"), Members[0].Peer.RestPort);
+        var output = await peers.RunAsync(key, Resume.Replace("--resume", $"--base {earlier}"), cluster.Peer.RestPort);
 
         Assert.True(ReadSent(output) < 10_000, output);
-        Assert.Equal(3, await peers.CountCopiesAsync(ReadCid(output), bytes));
-        await ReplaceAsync(PublishedPrograms.Service);
+        Assert.Equal(3, await cluster.Members.Select(static member => member.Ipfs).CountCopiesAsync(ReadCid(output), bytes));
     }
 
     [NginxFact]
@@ -205,13 +207,6 @@ public sealed class DeltaFaultTests(BalancedCluster peers, ReleasedProgramsFixtu
 
     private async Task<bool> IsCommittedAsync(string name) =>
         (await Members[0].Peer.LinesAsync("allocations")).Any(pin => (string?)pin["name"] == name);
-
-    private async Task ReplaceAsync(string program)
-    {
-        await Members[2].Peer.StopDaemonAsync();
-        Members[2].Peer.Program = program;
-        await RestartAsync();
-    }
 
     private async Task RestartAsync()
     {

@@ -1,3 +1,5 @@
+using Cluster.EndToEnd.Tests.Clusters;
+
 namespace Cluster.EndToEnd.Tests.Upgrades;
 
 /// <summary>The programs of the last release: those in <c>CLUSTER_RELEASED_OUT</c>, or else built from the history.</summary>
@@ -9,6 +11,19 @@ public sealed class ReleasedProgramsFixture : IAsyncLifetime
         Service = Path.Combine(RepositoryPaths.FromVariable("CLUSTER_RELEASED_OUT") ?? await BuildAsync(), "ipfs-cluster-service");
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Upgrades all but the last peer of a cluster that began with the last release, which cannot open our data.</summary>
+    public static async Task UpgradeAllButLastAsync(LocalCluster cluster)
+    {
+        foreach (var peer in cluster.Peers.SkipLast(1))
+        {
+            await peer.StopDaemonAsync();
+            peer.Program = PublishedPrograms.Service;
+            await peer.StartDaemonAsync();
+        }
+
+        await cluster.WaitUntilCompleteAsync();
+    }
 
     /// <summary>Makes a quick build of an earlier release, for a test that migrates its data.</summary>
     /// <remarks>Name the commit in <c>tests/tools/step</c> too, so that it is built before the tests compete for the processor.</remarks>
