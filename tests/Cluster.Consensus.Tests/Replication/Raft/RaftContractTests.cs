@@ -17,6 +17,15 @@ public sealed class RaftContractTests : ConsensusContractTests
         Assert.False(leader.IsMember(old.Id));
     }
 
+    [Fact]
+    public async Task Claims_can_be_used_beside_a_member_that_was_not_seen_since_the_start()
+    {
+        _cluster = await RaftTestCluster.StartAsync(3, static options => options with { WaitForLeader = TimeSpan.FromMinutes(2) });
+        await StopAsync(2);
+        await _cluster.RestartAsync(_cluster[0], static options => options);
+        Assert.True(await _cluster[0].Consensus.SupportsAsync(StateOperationKind.Strengthen, Timeout));
+    }
+
     public override async ValueTask DisposeAsync()
     {
         await _cluster.DisposeAsync();

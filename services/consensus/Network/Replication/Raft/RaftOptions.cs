@@ -48,7 +48,11 @@ public sealed record RaftOptions
     public int BackupsRotate { get; init; } = 6;
 
     /// <summary>The kinds of operations of this peer.</summary>
-    public OperationKinds Kinds { get; init; } = OperationKinds.Current;
+    /// <remarks>Every release that can be a member knows claims, so a member that is down does not put their use off.</remarks>
+    public OperationKinds Kinds { get; init; } = OperationKinds.Current with
+    {
+        Assumed = [.. OperationKinds.Current.Understood.Where(static kind => kind <= StateOperationKind.UseClaims)],
+    };
 
     /// <summary><see cref="HeartbeatTimeout"/> within the range that the library accepts.</summary>
     internal TimeSpan ShortestElectionTimeout => TimeSpan.FromMilliseconds((int)Math.Clamp(HeartbeatTimeout.TotalMilliseconds, 5, int.MaxValue / 4));
