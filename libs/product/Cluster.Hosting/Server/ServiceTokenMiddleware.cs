@@ -15,7 +15,8 @@ internal static class ServiceTokenMiddleware
         http.Response.StatusCode = StatusCodes.Status200OK;
         http.Response.ContentType = "application/grpc";
         http.Response.Headers["grpc-status"] = ((int)StatusCode.Unauthenticated).ToString(System.Globalization.CultureInfo.InvariantCulture);
-        http.Response.Headers["grpc-message"] = "the call carries no valid token of this peer: send \"authorization: Bearer TOKEN\" with the token that \"ipfs-cluster-service service-token\" prints";
+        http.Response.Headers["grpc-message"] = "the call carries no valid token of this peer: "
+            + "send \"authorization: Bearer TOKEN\" with the token that \"ipfs-cluster-service service-token\" prints";
         return http.Response.CompleteAsync();
     }
 }
