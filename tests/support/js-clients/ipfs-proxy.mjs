@@ -57,7 +57,8 @@ await check('add with progress', async () => {
 await check('addAll(directory, {wrapWithDirectory, hashAlg, chunker, trickle})', async () => (await all(ipfs.addAll(
   [{ path: 'top/a.txt', content: 'js a' }, { path: 'top/sub/b.txt', content: 'js b' }], { wrapWithDirectory: true, chunker: 'size-2', trickle: true }))).map(added))
 await check('add with mode and mtime', async () => added(await ipfs.add({ path: 'm', content: 'mm', mode: 0o644, mtime: { secs: 1700000000, nsecs: 5 } })))
-await check("add(..., {chunker: 'bogus'})", () => ipfs.add('x', { chunker: 'bogus' }))
+await check("add(..., {chunker: 'bogus'})", () => ipfs.add('x', { chunker: 'bogus' }), // v1.1.6 hides the error in a trailer
+  { name: 'HTTPError', message: 'unrecognized chunker option: bogus', status: 500 })
 await check('add a stream', async () => added(await ipfs.add((async function * () { yield Buffer.from('part1 '); yield Buffer.from('part2') })())),
   nameless('add a stream'))
 
