@@ -141,7 +141,13 @@ public sealed partial class OwnCollectionTests(ITestOutputHelper output) : IAsyn
         ProcessTable.Signal(pid, ProcessTable.SigKill);
         await Eventually.HoldsAsync(
             Patience, () => Task.FromResult((victim == Supervisor ? _peer.Runs : ProcessTable.Runs(pid)) ? $"{victim} runs" : null));
+
+        // A new Kubo does not know the source, and a pin through the proxy waits for its copy.
+        if (victim == "ipfs")
+            await Eventually.HoldsAsync(Patience, async () => (await Record.ExceptionAsync(ConnectSourceAsync))?.Message, () => _peer.Log);
     }
+
+    private Task ConnectSourceAsync() => CallAsync(HttpMethod.Post, new(Kubo, $"swarm/connect?arg={_source.SwarmAddresses[0]}"));
 
     private async Task CutPowerAsync()
     {
@@ -169,7 +175,7 @@ public sealed partial class OwnCollectionTests(ITestOutputHelper output) : IAsyn
 
     private async Task UsePeerAsync()
     {
-        await CallAsync(HttpMethod.Post, new(Kubo, $"swarm/connect?arg={_source.SwarmAddresses[0]}"));
+        await ConnectSourceAsync();
         Assert.Equal(5, _peer.Services().Count);
         await CollectAsync();
         await CallAsync(HttpMethod.Post, new(_peer.Rest, "add"), "the peer takes uploads again"u8.ToArray());
