@@ -27,7 +27,7 @@ public static class NamesakeRule
             ? removed with { Request = removed.Request with { Owner = GetFormerName(user) } }
             : removed;
 
-    /// <summary>Returns a request that the present user of its owner's name has from now on, whoever has made it.</summary>
+    /// <summary>Dates an older request to the creation of the present user, so that it no longer counts as a namesake's.</summary>
     public static PinningRequest Adopt(PinningRequest request, AccessList access) =>
         access.Users.GetValueOrDefault(request.Owner) is { } user && !(request.OwnedSince >= user.Created)
             ? request with { HandoverMilliseconds = user.Created.ToUnixTimeMilliseconds() + 1 }
