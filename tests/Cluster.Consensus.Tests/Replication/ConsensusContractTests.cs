@@ -133,32 +133,10 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(false, true)]
-    [InlineData(false, false)]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
-    public async Task A_weaker_plain_pin_has_the_copies_and_the_depth_of_the_first_request(bool hasOlderMember, bool isOneCommit)
-    {
-        var current = OperationKinds.Current;
-        var peers = await StartAsync(current, hasOlderMember ? current with { Understood = current.Assumed } : current);
-        var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1), Owner = "ben", Replication = new(2, 2) };
-        var claim = TestPeer.Request(1, TestPeer.Factors(1, 1) with { Mode = PinMode.Direct, Name = "report" }) with { Author = "anna" };
-        Assert.Equal(!hasOlderMember, await peers[0].SupportsAsync(StateOperationKind.UseClaims, Timeout));
-
-        // A restore from a backup writes these two, and no hold.
-        StateOperation[] operations = [StateOperation.Put(request.ToPin()), StateOperation.Put(claim)];
-        foreach (var commit in operations.Chunk(isOneCommit ? 2 : 1))
-            await peers[0].CommitAsync(commit, Timeout);
-        foreach (var peer in peers)
-        {
-            await WaitAsync(peer, () => peer.State.Contains(claim.Cid) && peer.State.Requests.Totals.Requests == 1);
-            var pin = peer.State.Find(claim.Cid)!;
-            Assert.Equal((request.Replication, PinDepth.Recursive), (pin.Options.Replication, pin.MaxDepth));
-            Assert.Equal(("report", "anna"), (pin.Options.Name, pin.Author));
-            if (!hasOlderMember)
-                Assert.Equal(claim.Options.Replication, ClaimRule.GetOwn(pin)!.Options.Replication);
-        }
-    }
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_weaker_plain_pin_has_the_copies_and_the_depth_of_the_first_request(bool isOneCommit) =>
+        CommitWeakerPinAsync(hasOlderMember: false, isOneCommit);
 
     [Fact]
     public async Task Every_peer_knows_who_removed_a_pin()
@@ -319,6 +297,30 @@ public abstract partial class ConsensusContractTests : IAsyncLifetime
         foreach (var peer in peers)
             await WaitAsync(peer, () => peer.State.Contains(TestPeer.Cid(9)));
         return Array.ConvertAll(peers, static peer => peer.State.Contains(TestPeer.Cid(1)));
+    }
+
+    /// <summary>Commits a request and a weaker pin of its CID, and asserts that the pin meets the request on each peer.</summary>
+    protected async Task CommitWeakerPinAsync(bool hasOlderMember, bool isOneCommit)
+    {
+        var current = OperationKinds.Current;
+        var peers = await StartAsync(current, hasOlderMember ? current with { Understood = current.Assumed } : current);
+        var request = new PinningRequest { Id = PinningRequestId.Create(1), Cid = TestPeer.Cid(1), Owner = "ben", Replication = new(2, 2) };
+        var claim = TestPeer.Request(1, TestPeer.Factors(1, 1) with { Mode = PinMode.Direct, Name = "report" }) with { Author = "anna" };
+        Assert.Equal(!hasOlderMember, await peers[0].SupportsAsync(StateOperationKind.UseClaims, Timeout));
+
+        // A restore from a backup writes these two, and no hold.
+        StateOperation[] operations = [StateOperation.Put(request.ToPin()), StateOperation.Put(claim)];
+        foreach (var commit in operations.Chunk(isOneCommit ? 2 : 1))
+            await peers[0].CommitAsync(commit, Timeout);
+        foreach (var peer in peers)
+        {
+            await WaitAsync(peer, () => peer.State.Contains(claim.Cid) && peer.State.Requests.Totals.Requests == 1);
+            var pin = peer.State.Find(claim.Cid)!;
+            Assert.Equal((request.Replication, PinDepth.Recursive), (pin.Options.Replication, pin.MaxDepth));
+            Assert.Equal(("report", "anna"), (pin.Options.Name, pin.Author));
+            if (!hasOlderMember)
+                Assert.Equal(claim.Options.Replication, ClaimRule.GetOwn(pin)!.Options.Replication);
+        }
     }
 
     /// <summary>Starts a cluster with one ready peer of each version.</summary>

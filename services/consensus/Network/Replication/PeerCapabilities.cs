@@ -55,6 +55,8 @@ public sealed class PeerCapabilities : IHostObserver, IDisposable
     internal async ValueTask<bool> SupportsAsync(
         StateOperationKind kind, IReadOnlyList<PeerId> members, CancellationToken cancellationToken)
     {
+        if (_kinds.Assumed.Contains(kind))
+            return true;
         if (!_kinds.Understood.Contains(kind))
             return false;
         await Task.WhenAll(members.Where(peer => !Understands(peer, kind)).Select(peer => IdentifyAsync(peer, cancellationToken)));

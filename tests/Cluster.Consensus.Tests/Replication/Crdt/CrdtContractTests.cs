@@ -22,6 +22,12 @@ public sealed class CrdtContractTests : ConsensusContractTests
     public async Task A_reallocation_needs_no_support_of_other_members() =>
         Assert.True(await (await StartAsync(OperationKinds.Current, Earlier))[0].SupportsAsync(StateOperationKind.Reallocate, Timeout));
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_weaker_plain_pin_meets_the_first_request_also_beside_a_peer_without_claims(bool isOneCommit) =>
+        CommitWeakerPinAsync(hasOlderMember: true, isOneCommit);
+
     public override async ValueTask DisposeAsync()
     {
         for (var i = 0; i < _keys.Length; i++)

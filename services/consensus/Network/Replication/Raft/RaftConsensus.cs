@@ -34,7 +34,7 @@ public sealed class RaftConsensus : IConsensus
     private readonly RaftLeaderCalls _leader;
     private readonly RaftWriter _writer;
     private readonly PeerCapabilities _capabilities;
-    private readonly RaftOperationGate _gate;
+    private readonly RaftClaimSwitch _claimSwitch;
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -63,7 +63,7 @@ public sealed class RaftConsensus : IConsensus
         Workers = new WorkerRunner(Failures.IsExpected, time, logger);
         _node = new RaftNode(options, host, state, Fail, logger, library);
         _capabilities = new PeerCapabilities(host, options.Kinds);
-        _gate = new RaftOperationGate(state, _capabilities, () => _node.Members);
+        _claimSwitch = new RaftClaimSwitch(state);
         _calls = new RaftCallProtocol(host, ServeAsync);
         _membership = new RaftMembership(host, _node, _calls, options.Joins, logger);
         _leader = new RaftLeaderCalls(_self, _node, _calls, CarryOutAsync, options, time) { Removed = _membership.Removed };
@@ -157,7 +157,7 @@ public sealed class RaftConsensus : IConsensus
 
     /// <inheritdoc/>
     public ValueTask<bool> SupportsAsync(StateOperationKind kind, CancellationToken cancellationToken) =>
-        _gate.SupportsAsync(kind, cancellationToken);
+        _capabilities.SupportsAsync(kind, _node.Members, cancellationToken);
 
     /// <inheritdoc/>
     public bool JoinsClaims => _capabilities.IsKnownToAll(StateOperationKind.JoiningPin, _node.Members);
@@ -166,7 +166,8 @@ public sealed class RaftConsensus : IConsensus
     public ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        operations = _gate.Admit(StateOperation.LimitJoins(operations, this));
+        operations = _claimSwitch.PrependIfDue(StateOperation.LimitJoins(operations, this));
+        _capabilities.ThrowIfUnsupported(operations, () => _node.Members);
         var values = OperationMarks.Insert(operations).ConvertAll(ValueOf);
 
         // From here on the operations will be written: a caller that goes away does not undo what was accepted.
@@ -382,7 +383,7 @@ public sealed class RaftConsensus : IConsensus
         try
         {
             var write = RaftEntry.Parse(entry);
-            _gate.ThrowIfUnsupported(write.Operations);
+            _capabilities.ThrowIfUnsupported(write.Operations, () => _node.Members);
             error = write.Origin == caller ? string.Empty : "the entry is that of another peer";
         }
         catch (Exception e) when (e is FormatException or ClusterException)
