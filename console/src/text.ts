@@ -397,7 +397,7 @@ export const text = {
       REPAIR_STATE_NO_SOURCE: (count: Count) =>
         `The repair of ${pins(count)} waits for a holder to return, because no online peer has a copy.`,
       REPAIR_STATE_NO_PEER: (count: Count) =>
-        `The repair of ${pins(count)} waits for another peer that can take a copy. Bring this one back or add a machine.`,
+        `The repair of ${pins(count)} waits for it to return, because no other peer may take a further copy.`,
       REPAIR_STATE_NO_ROOM: (count: Count) =>
         `The repair of ${pins(count)} waits for free capacity on another peer. Free some space or add a machine.`,
       REPAIR_STATE_OFF: () => 'No repair has been started, and automatic repair is turned off on the peer that you are connected to.',

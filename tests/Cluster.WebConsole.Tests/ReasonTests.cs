@@ -30,7 +30,7 @@ public sealed class ReasonTests(BrowserFixture browser)
         await second.Ipfs.StopAsync();
 
         await tab.SeeAsync("The repair of 3 pins waits for it to return, and otherwise starts in ");
-        await tab.SeeAsync("The repair of 3 pins waits for another peer that can take a copy.");
+        await tab.SeeAsync("The repair of 3 pins waits for it to return, because no other peer may take a further copy.");
         await tab.SeeAsync("The repair of 1 pin waits for a holder to return, because no online peer has a copy.");
         var degraded = tab.Page.Locator(".card", new() { HasText = "Pins with too few copies" }).Locator("tbody td:first-child");
         await Expect(degraded).ToHaveTextAsync(["pair", "pair", "pair", "triple", "triple", "triple"]);
