@@ -7,6 +7,7 @@ using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Libp2p;
+using Microsoft.Extensions.Time.Testing;
 using static Cluster.Consensus.Tests.TestPeer;
 using V1 = Cluster.Contracts.V1;
 
@@ -192,6 +193,27 @@ public sealed class ObserverTests : IAsyncLifetime
         Assert.Empty(Read("cleo"));
 
         List<string> Read(string? owner) => Peer.State.ReadEvents(new(EventTypes.Select([]), owner)).ConvertAll(e => $"{e.Type} {e.Name}");
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(60)]
+    public async Task A_user_hears_nothing_of_the_moment_before_its_pin_also_if_the_clock_of_the_requests_is_ahead(int seconds)
+    {
+        var copies = ObserveCopies();
+        var clock = new FakeTimeProvider(Peer.Clock.GetUtcNow().AddSeconds(seconds));
+        var ids = new PinningRequestIds(clock);
+        var anna = new PinningRequest { Id = ids.Next(), Cid = Cid(1), Owner = "anna" };
+        await Peer.ForceAsync(anna.ToPin(), Request(1, Factors(1, 1)) with { Allocations = [Id(1)] });
+        await StepAsync(copies);
+
+        _cluster.Pass(TimeSpan.FromMilliseconds(10));
+        clock.Advance(TimeSpan.FromMilliseconds(10));
+        await Peer.ForceAsync((anna with { Id = ids.Next(), Owner = "ben" }).ToPin());
+        await StepAsync(copies);
+
+        foreach (var owner in (string[])["anna", "ben"])
+            Assert.Equal(["pin.added", "pin.replicated"], Peer.State.ReadEvents(new(EventTypes.Select([]), owner)).Select(e => e.Type));
     }
 
     [Fact]

@@ -16,9 +16,6 @@ namespace Cluster.Consensus.Events;
 /// <param name="Cid">Only this content, if it is defined.</param>
 internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = null, Cid Cid = default)
 {
-    /// <summary>A request has its time from the peer that accepted it.</summary>
-    private const int MaxClockSkewSeconds = 5;
-
     /// <summary>The source of the names of the peers of a move; null if their IDs are enough.</summary>
     public MetricCache? PeerNames { get; init; }
 
@@ -138,8 +135,10 @@ internal sealed record EventFilter(IReadOnlySet<string> Types, string? Owner = n
         // Labels and earlier events of the shared pin would reveal other users.
         using var snapshot = state.CreateSnapshot();
         message.Owner = Owner;
-        return snapshot.Owned.Find(Owner, Cid.Parse(message.Cid)) is { } own
-            && (entry.Owner == Owner || own.Timestamp.UnixSeconds <= entry.Time.ToUnixTimeSeconds() + MaxClockSkewSeconds)
+        var cid = Cid.Parse(message.Cid);
+        var time = entry.Time;
+        return snapshot.Owned.Find(Owner, cid) is { } own
+            && (entry.Owner == Owner || snapshot.Owned.ListRequests(Owner, cid).Any(request => message.Follows(request, time)))
             ? message.WithPin(own)
             : null;
     }

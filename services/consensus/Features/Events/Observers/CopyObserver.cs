@@ -241,7 +241,7 @@ internal sealed class CopyObserver(
         var faulty = pin.Copies.Where(copy => copy.State is CopyState.Failed or CopyState.Damaged or CopyState.Absent);
         if (type != EventTypes.PinReplicated && faulty.MinBy(copy => copy.State) is { Peer: var peer, Error: var error })
             (message.Peer, message.PeerName, message.Reason) = (peer.ToString(), metrics.PingOf(peer).PeerName, error);
-        return message.ToEntry();
+        return message.NotBeforeRequests(pin.Pin.Cid, _state, timeProvider.GetUtcNow()).ToEntry();
     }
 
     private CopyRow ReadRow(Cid cid) => _state.Database.GetBytes(GetKey(cid)) is { } row ? CopyRow.Parse(row) : CopyRow.Replicated;
