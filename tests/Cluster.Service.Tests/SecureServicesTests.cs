@@ -26,6 +26,10 @@ public sealed class SecureServicesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_directory_that_is_given_as_an_argument_is_named_as_ignored() =>
+        Assert.Contains("ignoring other", (await RunAsync(1, "service-token", "other")).Error);
+
+    [Fact]
     public async Task Token_and_key_are_private_and_stay_until_they_are_renewed()
     {
         Assert.Contains(ServiceToken.MissingError, (await RunAsync(1, "service-token")).Error);

@@ -25,6 +25,8 @@ internal static class DoctorCommand
               ipfs-cluster-service --config /var/lib/ipfs-cluster doctor
             """,
         Options = [Option.Boolean("list the known faults of Kubo's versions and their cures instead", "kubo-faults")],
+        Arguments = " ",
+        MaxArguments = 0,
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 

@@ -17,6 +17,8 @@ internal static class HealthCommand
     {
         Description = "Prints the health of each service. The exit code is 1 unless all of them are serving.",
         Options = [Option.Boolean("also check that the peer is ready: it has started, and its IPFS daemon was there", "ready")],
+        Arguments = " ",
+        MaxArguments = 0,
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 

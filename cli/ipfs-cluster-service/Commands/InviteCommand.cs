@@ -37,6 +37,8 @@ internal static class InviteCommand
               ipfs-cluster-service invite --address one.example.org
             """,
         Options = [AddressOption],
+        Arguments = " ",
+        MaxArguments = 0,
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 

@@ -16,6 +16,8 @@ internal static class ServiceTokenCommand
               grpcurl -H "authorization: Bearer $(ipfs-cluster-service service-token)" \
                 -plaintext 127.0.0.1:9200 ipfscluster.v1.Cluster/Version
             """,
+        Arguments = " ",
+        MaxArguments = 0,
         Action = CommandContext.WithErrorHandling(RunAsync),
     };
 
