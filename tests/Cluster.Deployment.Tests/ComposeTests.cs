@@ -50,15 +50,11 @@ public sealed class ComposeTests(Containers containers, ComposeFixture compose) 
     }
 
     [ContainerFact]
-    public async Task The_compose_file_of_the_last_release_runs_with_the_certificate_script()
+    public async Task The_compose_file_of_the_last_release_runs_with_the_new_image()
     {
         await ComposeAsync("build");
-        var deploy = Path.Combine(compose.Context.Folder, "deploy");
-        var folder = Directory.CreateDirectory(Path.Combine(deploy, "released")).FullName;
-        _file = Path.Combine(folder, "compose.yaml");
-        await File.WriteAllTextAsync(_file, await Command.RunAsync("git", ["show", "4c2b66a:deploy/compose-services.yaml"]));
-        await File.WriteAllTextAsync(Path.Combine(folder, ".env"), "CLUSTER_SECRET=" + new string('4', 64));
-        await Command.RunAsync("deploy/container/certificate", [Path.Combine(folder, "certificate")]);
+        _file = Path.Combine(compose.Context.Folder, "deploy", "released.yaml");
+        await File.WriteAllTextAsync(_file, await Command.RunAsync("git", ["show", "11cbb5e4:deploy/compose-services.yaml"]));
 
         await ComposeAsync("up", "-d");
 
