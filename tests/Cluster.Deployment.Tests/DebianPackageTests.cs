@@ -71,6 +71,7 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
         await RunAsync("dpkg -i /packages/*.deb");
         await RunAsync("grep ^DAEMON_ARGUMENTS= /usr/share/doc/cluster-micro/docs/operate/run-at-boot.md >>/etc/default/ipfs-cluster");
         await RunAsync("systemctl enable --now ipfs-cluster || { journalctl -u ipfs-cluster; false; }");
+        await AwaitReadinessAsync();
         var cid = (await RunAsync("echo kept >/tmp/file && ipfs-cluster-ctl add -Q /tmp/file")).Trim();
 
         const string Service = "ipfs-cluster-service --config /var/lib/ipfs-cluster";
@@ -78,7 +79,11 @@ public sealed class DebianPackageTests(Containers containers) : IAsyncLifetime
         Assert.Matches("^Blocks are .*\nCan others fetch\\? Private: .*\nno problems\n$", await RunAsync(Service + " doctor"));
         Assert.Empty(await RunAsync("find /var/lib/ipfs-cluster ! -user ipfs-cluster"));
         Assert.Equal("success\n", await RunAsync("systemctl stop ipfs-cluster && systemctl show -P Result ipfs-cluster"));
-        Assert.Equal("kept\n", await RunAsync($"systemctl start ipfs-cluster && curl -sS http://127.0.0.1:9098/ipfs/{cid}"));
+        await RunAsync("systemctl start ipfs-cluster");
+        await AwaitReadinessAsync();
+        Assert.Equal("kept\n", await RunAsync($"curl -sS http://127.0.0.1:9098/ipfs/{cid}"));
+
+        Task AwaitReadinessAsync() => containers.UntilAsync("ready", "exec", machine, "systemctl", "show", "-PStatusText", "ipfs-cluster");
     }
 
     [ContainerFact]
