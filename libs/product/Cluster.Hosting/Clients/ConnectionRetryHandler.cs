@@ -55,6 +55,6 @@ internal sealed class ConnectionRetryHandler(HttpMessageHandler inner, string? s
     private static bool IsIdempotent(HttpRequestMessage request) => IdempotentMethods.Contains(request.RequestUri!.AbsolutePath);
 
     /// <summary>Whether the request can be sent again: only the single message of a unary call can.</summary>
-    private static bool IsRetryable(HttpRequestMessage request) =>
+    internal static bool IsRetryable(HttpRequestMessage request) =>
         request.Content?.GetType().Name.StartsWith("PushUnaryContent", StringComparison.Ordinal) == true;
 }

@@ -105,7 +105,7 @@ public sealed class ServiceChannels : IDisposable
         };
         var options = new GrpcChannelOptions
         {
-            HttpHandler = new ConnectionRetryHandler(handler, (endpoint as ServiceEndpoint.Socket)?.SocketPath),
+            HttpHandler = new ConnectionRetryHandler(new LateWriteHandler(handler), (endpoint as ServiceEndpoint.Socket)?.SocketPath),
             DisposeHttpClient = true,
             MaxReceiveMessageSize = MaxMessageSize,
             MaxSendMessageSize = MaxMessageSize,

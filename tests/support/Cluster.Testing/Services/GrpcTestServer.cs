@@ -1,3 +1,4 @@
+using Cluster.Hosting.Clients;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -16,7 +17,8 @@ public sealed class GrpcTestServer : IAsyncDisposable
     private GrpcTestServer(WebApplication application)
     {
         _application = application;
-        Channel = GrpcChannel.ForAddress(application.Urls.Single());
+        var handler = new LateWriteHandler(new SocketsHttpHandler { EnableMultipleHttp2Connections = true });
+        Channel = GrpcChannel.ForAddress(application.Urls.Single(), new() { HttpHandler = handler, DisposeHttpClient = true });
     }
 
     public GrpcChannel Channel { get; }
