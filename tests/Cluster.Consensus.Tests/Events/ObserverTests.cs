@@ -7,7 +7,6 @@ using Cluster.Model.PinningService;
 using Cluster.Pinset.SystemRecords;
 using Cluster.Storage;
 using Libp2p;
-using Microsoft.Extensions.Time.Testing;
 using static Cluster.Consensus.Tests.TestPeer;
 using V1 = Cluster.Contracts.V1;
 
