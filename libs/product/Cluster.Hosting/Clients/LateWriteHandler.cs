@@ -4,8 +4,8 @@ namespace Cluster.Hosting.Clients;
 
 /// <summary>Keeps a gRPC call from sending data after the end of its request.</summary>
 /// <remarks>
-/// When a call fails or is cancelled, the gRPC client ends the request without waiting for a write that is under way. Kestrel answers the
-/// late data by closing the connection, which would fail the calls of all other users on it.
+/// When a call fails or is cancelled, the gRPC client ends the request without waiting for a running write. Kestrel closes the
+/// connection when it receives that data. All other calls on the connection would then fail.
 /// </remarks>
 public sealed class LateWriteHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
