@@ -63,7 +63,9 @@ internal static class TrackerMetrics
     private static IEnumerable<Measurement<long>> ByReason(SpareApiService spare, Func<IEnumerable<SpareGroup>, long> measure)
     {
         var groups = spare.Count().Groups.ToLookup(static group => group.Reason);
-        return Enum.GetValues<SpareReason>().Where(static reason => reason is > SpareReason.Unspecified and <= SpareReason.NoRecord).Select(reason =>
+        var reasons = Enum.GetValues<SpareReason>()
+            .Where(static reason => reason is (> SpareReason.Unspecified and <= SpareReason.NoRecord) or SpareReason.LostRecord);
+        return reasons.Select(reason =>
             new Measurement<long>(measure(groups[reason]), new KeyValuePair<string, object?>("reason", $"{reason}".ToLowerInvariant())));
     }
 

@@ -102,8 +102,10 @@ internal sealed class UploadPinSweeper(
         {
             var (root, arrival) = GetListKey(entry);
             request.Uploads.Add(new HeldUpload { Root = root.ToByteString(), Arrival = arrival });
-            if (entry.Root.IsDefined && uploads.Unsettled.Get(root) is [{ Sender: var sender }, ..])
-                request.Uploads[^1].AwaitedPeer = sender.IsEmpty ? string.Empty : ApiFields.FormatPeer(sender);
+            if (!entry.Root.IsDefined || uploads.Unsettled.Get(root) is not [var awaited, ..])
+                continue;
+            request.Uploads[^1].AwaitedPeer = awaited.IsLost || awaited.Sender.IsEmpty ? "" : ApiFields.FormatPeer(awaited.Sender);
+            request.Uploads[^1].IsLost = awaited.IsLost;
         }
 
         if (!needsAges && request.Equals(_noted))

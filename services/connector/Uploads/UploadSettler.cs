@@ -54,8 +54,8 @@ internal sealed class UploadSettler(
         var response = new BeginCheckResponse();
         response.OpenUploads = cids.Count == 0
             && (isReceiving || unsettled.GetAll().Exists(upload => !unreported.Exists(silent => silent.Sender == upload.Sender)));
-        foreach (var upload in left)
-            response.Unsettled.Add(new BeginCheckResponse.Types.Upload { Cid = upload.Root.ToByteString(), Sender = upload.Sender });
+        response.Unsettled.Add(left.Select(static upload =>
+            new BeginCheckResponse.Types.Upload { Cid = upload.Root.ToByteString(), Sender = upload.Sender, IsLost = upload.IsLost }));
         response.Ticket = unsettled.BeginCheck(cids);
         return response;
     }

@@ -29,8 +29,8 @@ public sealed record DeletionFacts(SpareKind Kind)
     /// <summary>Whether the pinset, which is read at the end of the check, agrees with <see cref="Kind"/>.</summary>
     public bool MatchesPinset { get; init; }
 
-    /// <summary>The sender of an upload whose record may still arrive. It is empty if unknown, and null without such an upload.</summary>
-    public string? UnsettledUpload { get; init; }
+    /// <summary>The obstacle of an upload that is not settled; null without such an upload.</summary>
+    public Obstacle? UnsettledUpload { get; init; }
 
     /// <summary>The reason why too few allocated peers have confirmed copies; null if enough have, or if none are needed.</summary>
     public string? Unconfirmed { get; init; }

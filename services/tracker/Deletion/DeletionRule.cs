@@ -15,7 +15,7 @@ public static class DeletionRule
         { IsInGrace: true } => new(SpareReason.Grace),
         { IsNeededByUpdate: true } => new(SpareReason.Update),
         { IsVoid: true } or { MatchesPinset: false } => new(SpareReason.Checking),
-        { UnsettledUpload: { } sender } => new(SpareReason.Upload, sender),
+        { UnsettledUpload: { } upload } => upload,
         { Displacement.IsSkipped: false } => new(SpareReason.Checking),
         { Displacement: { } share } => share.Unconfirmed is { } why ? new(SpareReason.Confirmation, Detail: why) : null,
         { Unconfirmed: { } reason } => new(SpareReason.Confirmation, Detail: reason),
@@ -32,4 +32,8 @@ public static class DeletionRule
 /// <param name="Reason">The kind of the reason.</param>
 /// <param name="Peer">The ID of the peer that the copy waits for, if there is one.</param>
 /// <param name="Detail">An error or the answer of another peer.</param>
-public sealed record Obstacle(SpareReason Reason, string Peer = "", string Detail = "");
+public sealed record Obstacle(SpareReason Reason, string Peer = "", string Detail = "")
+{
+    /// <summary>Returns the obstacle of an unsettled upload. A lost one names no peer, because no answer or drain can settle it.</summary>
+    public static Obstacle OfUpload(string sender, bool isLost) => isLost ? new(SpareReason.LostRecord) : new(SpareReason.Upload, sender);
+}

@@ -9,8 +9,8 @@ public sealed record Findings(IReadOnlyDictionary<Cid, PinsetEntry> Records)
 {
     public ReadOnlyMemory<byte> Ticket { get; init; }
 
-    /// <summary>The sender of each upload that is not settled.</summary>
-    public IReadOnlyDictionary<Cid, string> Unsettled { get; init; } = new Dictionary<Cid, string>();
+    /// <summary>The obstacle of each upload that is not settled.</summary>
+    public IReadOnlyDictionary<Cid, Obstacle> Unsettled { get; init; } = new Dictionary<Cid, Obstacle>();
 
     /// <summary>The answer for each copy whose holders were asked: null if they have confirmed, and otherwise the reason.</summary>
     public IReadOnlyDictionary<Cid, string?> Confirmations { get; init; } = new Dictionary<Cid, string?>();

@@ -35,7 +35,8 @@ public sealed class FindingsReader(PinTracker tracker, SpaceUseList spaceUses, C
         {
             Ticket = uploads.Ticket.Memory,
             Unsettled = uploads.Unsettled.DistinctBy(static upload => upload.Cid).ToDictionary(
-                static upload => upload.Cid.ToCid(), static upload => upload.Sender.IsEmpty ? "" : ApiFields.FormatPeer(upload.Sender)),
+                static upload => upload.Cid.ToCid(),
+                static upload => Obstacle.OfUpload(upload.Sender.IsEmpty ? "" : ApiFields.FormatPeer(upload.Sender), upload.IsLost)),
         };
     }
 

@@ -46,7 +46,7 @@ public sealed class SpaceUseReport(
                 continue;
             var since = timeProvider.GetUtcNow() - spaceUses.GetAge(upload.ListedMs);
             yield return upload.HasAwaitedPeer
-                ? new(root, since, 0, new(SpareReason.Upload, upload.AwaitedPeer))
+                ? new(root, since, 0, Obstacle.OfUpload(upload.AwaitedPeer, upload.IsLost))
                 : new(root, since, 0, new(SpareReason.NoRecord))
                 {
                     Remaining = SpaceUseLimits.OrphanTtl - spaceUses.GetAge(upload.SettledMs),
@@ -133,6 +133,12 @@ public sealed class SpaceUseReport(
         {
             group.Command = $"{Program} pin rm {group.AwaitedCid}";
             group.ClearRemainingSeconds();
+        }
+
+        if (group.Reason == SpareReason.LostRecord)
+        {
+            group.Command = $"{Program} pin add CID";
+            group.NeedsOperator = true;
         }
 
         // A peer settles its own uploads by itself.

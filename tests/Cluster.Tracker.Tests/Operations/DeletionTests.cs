@@ -41,7 +41,8 @@ public sealed class DeletionTests
     {
         _peer.Untrack(1);
         _peer.Tracker.Marks.Purge(CidOf(1));
-        Conclude(Begin(), Unlisted with { Unsettled = new Dictionary<Cid, string> { [CidOf(1)] = "two" }, IsDiskFull = true });
+        var unsettled = new Dictionary<Cid, Obstacle> { [CidOf(1)] = Obstacle.OfUpload("two", isLost: false) };
+        Conclude(Begin(), Unlisted with { Unsettled = unsettled, IsDiskFull = true });
         Assert.False(IsDeleting);
         Assert.Equal(new Obstacle(SpareReason.Upload, "two"), Assert.Single(Checks.ListWaiting(_peer.Now)).Obstacle);
     }

@@ -28,6 +28,7 @@ public static class SpaceUseText
             SpareReason.Checking => use.Message.Length > 0 ? $"the check has failed: {use.Message}" : "the deletion is under way",
             SpareReason.Failed => $"the unpin has failed: {use.Message}",
             SpareReason.NoRecord => "the pinset has no record of the upload",
+            SpareReason.LostRecord => "the record of an upload was lost with its sender, so it may be the only copy",
             SpareReason.OldBlocks => "its IPFS daemon has blocks that are older than its records"
                 + (use.Message.Length > 0 ? $" ({use.Message})" : ""),
             SpareReason.Garbage => "blocks without a pin stay until a garbage collection",

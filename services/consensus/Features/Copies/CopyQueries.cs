@@ -196,6 +196,8 @@ public sealed class CopyQueries(
         ClusterException? FindDoubt(PeerId peer, V1.BeginCheckResponse.Types.Upload[]? awaited) =>
             (awaited, summary.Peers.FirstOrDefault(each => each.Peer == peer)) switch
             {
+                ([{ IsLost: true } lost, ..], _) => Refuse(
+                    $"{peer} may have the only copy of an upload whose record was lost; run \"pin add {lost.Cid.ToCid()}\" first"),
                 ([var upload, ..], _) => Refuse(
                     $"{peer} may have the only copy of an upload that {upload.Sender.ToOptionalPeerId()} has not reported; "
                     + "repeat the command when that peer is running, or drain it if it is gone")

@@ -19,7 +19,7 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// cutting of files into blocks are left out.
 /// </summary>
 /// <remarks>A request fails with <c>UNKNOWN</c> if the outcome of its commit is unknown, and otherwise as a rejection.</remarks>
-internal sealed class SimGateway : Interceptor, IBatchedClusterClient
+internal sealed class SimGateway : Interceptor, IBatchedClusterClient, IAddOutput
 {
     private readonly PeerProcess _process;
     private readonly SimCluster _cluster;
@@ -96,6 +96,25 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
         return true;
     });
 
+    /// <summary>Sends a file in shards, and returns when the gateway acknowledges its root.</summary>
+    public Task AddShardedAsync(Model.PinOptions options, ShardedFile file) => RunAsync(async cancellationToken =>
+    {
+        // All leaves have the same length, and each fills a shard.
+        var shardSize = (ulong)file.Shards[0].Leaf.Bytes.Length + 1;
+        var parameters = new AddParameters { Options = options with { ShardSize = shardSize }, Shard = true };
+        await using var producer = new ShardProducer(_clients, parameters, this, Logger) { Roots = [file.Root.Root.Cid] };
+        foreach (var leaf in file.Shards.Select(static shard => shard.Leaf))
+            await producer.WriteAsync(new IpldBlock(leaf.Cid, leaf.Bytes.Memory, 0), cancellationToken);
+        await producer.FinishAsync(cancellationToken);
+        return true;
+    });
+
+    ValueTask IAddOutput.WriteAsync(Model.AddedOutput added, CancellationToken cancellationToken)
+    {
+        _cluster.Trace($"{_process.Machine} reports {added.Name} as added");
+        return ValueTask.CompletedTask;
+    }
+
     /// <summary>Returns each block that a delta may leave out, with the base or the piece that has it.</summary>
     public Task<ILookup<Cid, ByteString>> ListKnownBlocksAsync(AddParameters parameters) => RunAsync(async cancellationToken =>
     {
@@ -150,6 +169,8 @@ internal sealed class SimGateway : Interceptor, IBatchedClusterClient
                 new() { BlockAllocate = Note(await client.BlockAllocateAsync(call.BlockAllocate, options)) },
             Call.CallOneofCase.Commit =>
                 new() { Commit = await new CommitService.CommitServiceClient(_clients.Consensus).CommitAsync(call.Commit, options) },
+            Call.CallOneofCase.Allocation => new() { Pin = await client.AllocationAsync(call.Allocation, options) },
+            Call.CallOneofCase.Unpin => new() { Pin = await client.UnpinAsync(call.Unpin, options) },
             Call.CallOneofCase.Status => new() { Status = await client.StatusAsync(call.Status, options) },
             _ => throw new NotSupportedException($"the simulated gateway does not send {call.CallCase}"),
         };

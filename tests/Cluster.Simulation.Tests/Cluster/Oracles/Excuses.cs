@@ -48,9 +48,6 @@ internal enum Excuse
     /// <summary>All trusted peers have lost the pinset, so the untracked blocks of a volunteer may be the last copies.</summary>
     VolunteerAwaitsFirstPin,
 
-    /// <summary>The simulated adder pins shards past the connector, which therefore cannot sweep those of a failed add.</summary>
-    ShardWithoutJournal,
-
     /// <summary>A call on slow machines has failed for a reason of its own.</summary>
     CallFailedAnyway,
 }

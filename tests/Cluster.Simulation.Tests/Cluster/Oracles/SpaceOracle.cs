@@ -173,7 +173,7 @@ internal sealed class SpaceOracle(SimCluster cluster)
                 await TryAsync(asked, group.Command, peer =>
                     new JobService.JobServiceClient(peer.Channel).StartDrainAsync(new() { Peer = id }).ResponseAsync);
                 break;
-            case ["peers", "drain", var id] when giveUp is not null && IsLostUpload(machine, group, id):
+            case ["pin", "add", "CID"] when machine.IsFollower:
                 foreach (var content in group.Cids.Select(FindContent))
                     await PinAsync(content);
                 break;
@@ -206,10 +206,6 @@ internal sealed class SpaceOracle(SimCluster cluster)
         }
     }
 
-    /// <summary>A follower cannot pin an upload whose record was lost with its sender's pinset. The manual leaves that to you.</summary>
-    private bool IsLostUpload(Machine machine, SpareGroup group, string sender) => machine.IsFollower && group.Reason == SpareReason.Upload
-        && cluster.Machines.Exists(each => $"{each.Id}" == sender && each.HasLostPinset);
-
     private Task PinAsync(Content content)
     {
         var request = new V1.PinRequest { Cid = content.Cid, Options = new() { ReplicationFactorMin = 1, ReplicationFactorMax = 1 } };
@@ -224,19 +220,13 @@ internal sealed class SpaceOracle(SimCluster cluster)
     private void RemoveLeftover(Machine machine, Ipld.Cid cid)
     {
         var repo = machine.Repo;
-        if (!repo.LeftoverAnchors.Contains(cid) && !repo.Leftovers.Any(content => content.Root.Cid == cid)
-            && !cluster.Excuses.Apply(Excuse.ShardWithoutJournal, cid, repo.Uploads.Any(IsShardOfFailedAdd)))
-        {
+        if (!repo.LeftoverAnchors.Contains(cid) && !repo.Leftovers.Any(content => content.Root.Cid == cid))
             cluster.Fail($"check 32: {machine} lists its pin of {cid} as left over, although that was on no absent disk");
-        }
 
         cluster.Note("leftover pins removed", $"the operator removes the pin of {cid} from the IPFS daemon of {machine}");
         repo.Anchors.Remove(cid);
         foreach (var pins in new[] { repo.Pins, repo.DirectPins, repo.Uploads })
             pins.RemoveWhere(content => content.Root.Cid == cid);
-
-        bool IsShardOfFailedAdd(Content content) => content.Root.Cid == cid && cluster.Files.Any(file => file.Parts.Contains(content))
-            && cluster.Oracle.GetLedger(content).IsUncertain;
     }
 
     private async Task TryAsync(Machine machine, string command, Func<PeerProcess, Task> run)

@@ -3,6 +3,9 @@ namespace Cluster.Simulation.Tests.Clusters;
 /// <summary>One run: the cluster starts, users, operators and faults act at random, and then the cluster must come to rest.</summary>
 internal sealed class ClusterScenario
 {
+    /// <summary>The time within which all steps must end. It is counted in ticks, because a leap of the clock must not use it up.</summary>
+    private const int MaxStepTicks = 3600;
+
     private static readonly TimeSpan CallsBegin = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan FaultsBegin = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan FaultsEnd = TimeSpan.FromSeconds(65);
@@ -34,7 +37,7 @@ internal sealed class ClusterScenario
     private readonly Faults _faults;
     private readonly Coincidences _coincidences;
     private readonly RaftFaults? _raftFaults;
-    private readonly List<Task> _actions = [];
+    private readonly List<(string Name, Task Task)> _actions = [];
     private readonly List<(TimeSpan Time, Func<Task> Act)> _steps = [];
     private bool _hasLeaptForGap;
 
@@ -287,10 +290,10 @@ internal sealed class ClusterScenario
             if (_cluster.SelectedSteps?.Contains(number) == false)
                 continue;
             _cluster.StartedSteps.Add(number);
-            _actions.Add(_cluster.Choices.RunAsync(number, () => GuardAsync(act)));
+            _actions.Add(($"{number} ({act.Method.Name})", _cluster.Choices.RunAsync(number, () => GuardAsync(act))));
         }
 
-        await Task.WhenAll(_actions);
+        await Task.WhenAll(_actions.Select(static action => action.Task));
     }
 
     private async Task GuardAsync(Func<Task> action)
@@ -309,9 +312,11 @@ internal sealed class ClusterScenario
     {
         var records = new RecordTracer(_cluster);
         var pinsets = new RaftOracle(_cluster);
-        while (true)
+        for (var ticks = 1; ; ticks++)
         {
             await _scheduler.DelayAsync(Tick);
+            if (ticks == MaxStepTicks && _actions.Find(static action => !action.Task.IsCompleted).Name is { } step)
+                _cluster.Fail($"a call hangs: the step {step} has not ended");
             records.TraceChanges();
             pinsets.Check();
             _cluster.Oracle.ExpireWishes();

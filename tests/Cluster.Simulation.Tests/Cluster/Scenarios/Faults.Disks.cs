@@ -77,7 +77,7 @@ internal sealed partial class Faults
         var repo = machine.Repo;
         var restore = repo.SnapshotBlocks();
         await meanwhile();
-        if (machine.Repo != repo || machine.IsLying)
+        if (machine.Repo != repo || machine.IsLying || machine.IsOlder)
             return;
         await StopAsync(machine, "restored disks", "gets its blocks from a snapshot", () =>
         {

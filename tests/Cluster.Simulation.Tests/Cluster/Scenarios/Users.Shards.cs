@@ -1,3 +1,4 @@
+using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Grpc.Core;
 using Api = Cluster.Contracts.Api.V1;
@@ -11,24 +12,34 @@ internal sealed partial class Users
     /// <summary>The time in which a tracker that is well carries out a purge.</summary>
     private static readonly TimeSpan PurgeDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Uploads a file as the gateway's adder does: shard by shard, then the list, and the root last.</summary>
     public Task AddShardedAsync() => CallAsync("sharded adds", PickFile(isUnused: !_random.OneIn(4)), async (file, calls) =>
     {
-        var (peer, options) = (calls[0].Peer, PickOptions());
+        var peer = calls[0].Peer;
+        var options = PickOptions();
         calls[0].Text = $"{Wish.Administrator} adds {file} in shards with {Describe(options)}";
-        List<BlockAllocateResponse> allocations = [];
-        foreach (var _ in file.Shards)
-            allocations.Add(await new ClusterClient(peer.Channel).BlockAllocateAsync(new BlockAllocateRequest { Options = options }));
-        if (!peer.Machine.IsIpfsUp || allocations.Exists(allocation => FindDestinations(peer, allocation) is null))
-            throw new RpcException(new Status(StatusCode.FailedPrecondition, "a destination of the blocks is away"));
+        List<Pin> committed = [];
+        var gateway = new SimGateway(peer, caller: null) { Committed = pin => OnCommitted((Pin)pin) };
+        foreach (var shard in file.Shards)
+            cluster.Uploads.Begin(shard);
         try
         {
-            AddWishes(file, calls, await UploadAsync(peer, file, options, allocations));
+            await gateway.AddShardedAsync(options.ToModel(), file);
         }
-        catch (RpcException error)
+        catch (RpcException error) when (committed.Count > 0)
         {
-            // Some shards may have been committed.
             throw new RpcException(new Status(StatusCode.Unknown, error.Status.Detail));
+        }
+
+        // Only the root is acknowledged to the client. Its commit raises a shard that a late write of another peer has lowered.
+        foreach (var shard in file.Shards)
+            cluster.Uploads.CheckAcknowledged(peer, shard, GetMinCopies(options));
+        AddWishes(file, calls, committed[^1]);
+
+        void OnCommitted(Pin pin)
+        {
+            committed.Add(pin);
+            if (pin.Type == PinType.Shard)
+                cluster.Uploads.OnCommitted(peer, cluster.FindContent(pin.Cid));
         }
     });
 
@@ -116,7 +127,6 @@ internal sealed partial class Users
 
     private static string GetParty(ShardedFile file, UserCall call) => call.Content == file.Root ? Wish.Administrator : file.ToString();
 
-    /// <summary>Notes the wish for a root, with the options that the peer has acknowledged, and the same wish for each part.</summary>
     private static Api.RemovedPinService.RemovedPinServiceClient ConnectRemoved(PeerProcess peer) => new(peer.Channel);
 
     /// <summary>Converts the fields of a restored pin that a ledger reads.</summary>
@@ -130,6 +140,7 @@ internal sealed partial class Users
         },
     };
 
+    /// <summary>Notes the wish for a root, with the options that the peer has acknowledged, and the same wish for each part.</summary>
     private static void AddWishes(ShardedFile file, UserCall[] calls, Pin root)
     {
         var expiry = ToRunTime(root.Options.ExpireAt);
@@ -154,52 +165,6 @@ internal sealed partial class Users
         {
             cluster.Trace($"the purge of {content} fails on {peer.Machine}: {error.Status.Detail}");
         }
-    }
-
-    private async Task<Pin> UploadAsync(PeerProcess peer, ShardedFile file, PinOptions options, List<BlockAllocateResponse> allocations)
-    {
-        foreach (var (index, shard) in file.Shards.Index())
-        {
-            var holders = FindDestinations(peer, allocations[index])
-                ?? throw new RpcException(new Status(StatusCode.Unavailable, "a destination of the blocks has gone"));
-            cluster.Uploads.Begin(shard);
-            holders.ForEach(machine => Upload(machine.Repo, shard));
-            _oracle.OnBlocksChanged();
-            var previous = index > 0 ? file.Shards[index - 1].Cid : Google.Protobuf.ByteString.Empty;
-            var preset = new Pin { Type = PinType.Shard, MaxDepth = 1, Reference = previous, Allocations = { allocations[index].Peers } };
-            await CommitAsync(shard, options, preset);
-            cluster.Uploads.OnCommitted(peer, shard);
-        }
-
-        var direct = new PinOptions(options) { Mode = PinMode.Direct };
-        var onAllPeers = new PinOptions(direct) { ReplicationFactorMin = -1, ReplicationFactorMax = -1 };
-        Upload(peer.Machine.Repo, file.List);
-        ThrowIfIncomplete(file.Shards);
-        await CommitAsync(file.List, onAllPeers, new Pin { Type = PinType.ClusterDag, Reference = file.Root.Cid });
-        var root = await CommitAsync(file.Root, direct, new Pin { Type = PinType.Meta, Reference = file.List.Cid });
-        ThrowIfIncomplete(file.Parts);
-
-        // Only the root is acknowledged to the client. Its commit raises a shard that a late write of another peer has lowered.
-        foreach (var shard in file.Shards)
-            cluster.Uploads.CheckAcknowledged(peer, shard, GetMinCopies(options));
-        return root;
-
-        Task<Pin> CommitAsync(Content content, PinOptions given, Pin preset) =>
-            new ClusterClient(peer.Channel).PinAsync(new PinRequest { Cid = content.Cid, Options = given, Preset = preset }).ResponseAsync;
-
-        void ThrowIfIncomplete(IEnumerable<Content> parts)
-        {
-            if (!peer.IsAlive || !parts.All(part => peer.Consensus.State.Contains(part.Root.Cid)))
-                throw new RpcException(new Status(StatusCode.Aborted, "a shard was unpinned during the add"));
-        }
-    }
-
-    /// <summary>Returns the machines that blocks are allocated to; null unless a peer can reach all of them.</summary>
-    private List<Machine>? FindDestinations(PeerProcess peer, BlockAllocateResponse allocation)
-    {
-        var machines = cluster.Machines.FindAll(machine => allocation.Peers.Contains(machine.Peer)
-            && machine is { IsIpfsUp: true, Process: not null } && machine.Side == peer.Machine.Side);
-        return machines.Count == allocation.Peers.Count ? machines : null;
     }
 
     private ShardedFile PickFile(bool isUnused, bool isWanted = true) =>

@@ -132,14 +132,6 @@ internal sealed partial class Users(SimCluster cluster)
         + (options.Mode == PinMode.Direct ? " directly" : string.Empty)
         + (options.ExpireAt is { } expiry ? $" until {ToRunTime(expiry).TotalSeconds}" : string.Empty);
 
-    private static void Upload(SimRepo repo, Content content)
-    {
-        Array.ForEach(content.Blocks, repo.Replace);
-        repo.DirectPins.Remove(content);
-        if (repo.Pins.Add(content))
-            repo.Uploads.Add(content);
-    }
-
     private Task PinAsync(Content content, string party, PinOptions options, PeerProcess? through = null) =>
         TryCallAsync("pins by CID", content, call => PinAsync(call, party, options), through, isSimple: options.Mode != PinMode.Direct);
 

@@ -49,6 +49,7 @@ public enum Script
     SenderLosesPinsetAfterUnpin,
     SenderKeepsPinset,
     DeadSenderIsDrained,
+    SenderOfFollowerIsDrained,
     DeadWitnessIsDrained,
     WitnessPassesRecordOn,
     LastPublisherIsDrained,

@@ -1,4 +1,6 @@
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
+using Grpc.Core;
 using Api = Cluster.Contracts.Api.V1;
 using V1 = Cluster.Contracts.V1;
 
@@ -76,6 +78,30 @@ internal sealed partial class ScriptedScenario
         await UploadUnheardAsync();
         await DrainAsync(Sender);
         await OutlastAsync(Witness);
+    }
+
+    /// <summary>A follower cannot pin an upload whose record has died with its sender, so its list must ask the operator to.</summary>
+    private async Task DrainSenderOfFollowerAsync()
+    {
+        var gateway = new SimGateway(Peer, caller: null) { Committed = _ => Sender.Side = 1 };
+        await gateway.AddAsync(new() { Options = Copies(1) }, Subject, Subject.Blocks);
+        Sender.KillPeer();
+        await PassAsync(30);
+        Assert.Equal($"ipfs-cluster-ctl peers drain {Sender.Id}", Assert.Single(Follower.Process!.ListHolds().Groups).Command);
+
+        await DrainAsync(Sender);
+        await PassDaysAsync();
+        var lost = Assert.Single(Follower.Process!.ListHolds().Groups);
+        Assert.Equal((Api.SpareReason.LostRecord, "ipfs-cluster-ctl pin add CID", ""), (lost.Reason, lost.Command, lost.AwaitedPeer));
+        var copies = new Api.CopyService.CopyServiceClient(Holder.Process!.Channel);
+        var refusal = await Assert.ThrowsAsync<RpcException>(
+            () => copies.CheckStopAsync(new() { Peers = { $"{Follower.Id}" } }).ResponseAsync);
+        Assert.Contains($"pin add {Subject.CidText}", refusal.Status.Detail, StringComparison.Ordinal);
+
+        await new V1.Cluster.ClusterClient(Holder.Process!.Channel).PinAsync(new() { Cid = Subject.Cid, Options = Copies(1).ToMessage() });
+        await PassAsync(60);
+        Assert.True(Follower.Repo.Keeps(Subject));
+        Assert.Empty(Follower.Process!.ListHolds().Groups);
     }
 
     /// <summary>An operator can end the wait for a member that will not return. The holder then pins the upload itself.</summary>

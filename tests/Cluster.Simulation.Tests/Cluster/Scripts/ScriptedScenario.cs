@@ -23,7 +23,8 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         new(CountPeers(script), CountRegions(script), CreateOptions(script), new(), new())
         {
             Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks or Script.LastPublisherIsDrained
-                or Script.FollowerHasGapOfLostPeer ? 1 : script is Script.FollowerHasOrphanedChanges ? 2 : 0,
+                or Script.FollowerHasGapOfLostPeer or Script.SenderOfFollowerIsDrained ? 1
+                : script is Script.FollowerHasOrphanedChanges ? 2 : 0,
             Crdt = new() { MaxHistoryBytes = script is Script.RequestIsInSharedGap or Script.SharedGapLasts ? 1 << 20 : 0 },
 
             // A call to a dead peer fails after up to ten seconds, and its last ping must outlast several of them.
@@ -91,7 +92,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             : TimeSpan.Zero,
         StateSyncInterval = TimeSpan.FromSeconds(15),
         PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained or Script.FollowerHasGapOfLostPeer
-            or Script.FollowerHasOrphanedChanges,
+            or Script.FollowerHasOrphanedChanges or Script.SenderOfFollowerIsDrained,
     };
 
     private static PinOptions Copies(int count) => new() { Replication = new(count, count) };
@@ -165,6 +166,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.SenderLosesPinsetAfterUnpin => LoseRecordAfterUnpinAsync(),
             Script.SenderKeepsPinset => RestartSenderAsync(),
             Script.DeadSenderIsDrained => DrainDeadSenderAsync(),
+            Script.SenderOfFollowerIsDrained => DrainSenderOfFollowerAsync(),
             Script.DeadWitnessIsDrained => DrainDeadWitnessAsync(),
             Script.WitnessPassesRecordOn => PassRecordOnAsync(),
             Script.LastPublisherIsDrained => RetireLastPublisherAsync(),

@@ -62,7 +62,9 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
     /// <summary>Adds a copy that the pinset may not list.</summary>
     public void AddBlocked(V1.BeginCheckResponse.Types.Upload upload) => AddBlocked(
         upload.Cid,
-        $"an upload waits until {upload.Sender.ToOptionalPeerId()} reports; start that peer, or drain it if it is gone");
+        upload.IsLost
+            ? "the record of an upload was lost with its sender; pin it with \"pin add\""
+            : $"an upload waits until {upload.Sender.ToOptionalPeerId()} reports; start that peer, or drain it if it is gone");
 
     /// <summary>Adds the uploads that the drained peer is still receiving. They have no CID yet, and count as one pin.</summary>
     public void AddOpenUploads()
