@@ -18,7 +18,7 @@ public sealed class SpareApiService(
     private const int MaxCidBytes = 2 << 20;
 
     // A count reads every spare row. One that took noticeable time is reused for so many times its duration.
-    private const int ReuseFactor = 50;
+    private static readonly WorkRest Reuse = new(50);
 
     private static readonly TimeSpan NoticeableTime = TimeSpan.FromMilliseconds(200);
 
@@ -64,7 +64,7 @@ public sealed class SpareApiService(
         lock (_lock)
         {
             var began = timeProvider.GetTimestamp();
-            if (_last.Duration < NoticeableTime || timeProvider.GetElapsedTime(_last.At) >= _last.Duration * ReuseFactor)
+            if (_last.Duration < NoticeableTime || timeProvider.GetElapsedTime(_last.At) >= Reuse.After(_last.Duration))
                 _last = (Report(0, CancellationToken.None), began, timeProvider.GetElapsedTime(began));
             return _last.Report!;
         }

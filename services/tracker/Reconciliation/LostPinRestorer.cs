@@ -1,6 +1,7 @@
 using Cluster.Contracts;
 using Cluster.Contracts.V1;
 using Cluster.Hosting.Clients;
+using Cluster.Hosting.Workers;
 using Cluster.Tracker.Operations;
 using Grpc.Core;
 using Ipld;
@@ -18,7 +19,7 @@ public sealed class LostPinRestorer(PinTracker tracker, CallInvoker connector, T
     private const int MaxIncomplete = 100_000;
 
     /// <summary>The retries of incomplete copies take at most one part in so many of the time.</summary>
-    private const int RetryFactor = 100;
+    private static readonly WorkRest RetryRest = new(100) { Max = TimeSpan.FromHours(6) };
 
     private static readonly TimeSpan MinRest = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinRetryDelay = TimeSpan.FromMinutes(10);
@@ -85,7 +86,7 @@ public sealed class LostPinRestorer(PinTracker tracker, CallInvoker connector, T
             Volatile.Write(ref _passBegan, 0);
             if (retries)
             {
-                retryDelay = MinRetryDelay + (timeProvider.GetElapsedTime(began) * RetryFactor);
+                retryDelay = MinRetryDelay + RetryRest.After(timeProvider.GetElapsedTime(began));
                 retriedAt = timeProvider.GetTimestamp();
             }
 

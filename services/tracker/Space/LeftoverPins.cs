@@ -21,7 +21,7 @@ public sealed class LeftoverPins(
     private const int CidsPerLookup = 512;
 
     /// <summary>A search lists all pins. One that took noticeable time is reused for so many times its duration.</summary>
-    private const int ReuseFactor = 50;
+    private static readonly WorkRest Reuse = new(50);
 
     private static readonly TimeSpan NoticeableTime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
@@ -81,7 +81,7 @@ public sealed class LeftoverPins(
 
         var duration = timeProvider.GetElapsedTime(began);
         lock (_lock)
-            _reuse = (began, duration < NoticeableTime ? TimeSpan.Zero : duration * ReuseFactor);
+            _reuse = (began, duration < NoticeableTime ? TimeSpan.Zero : Reuse.After(duration));
         group.Command = "ipfs pin rm CID";
         return group.Copies > 0 ? group : null;
     }

@@ -1,4 +1,5 @@
 using Cluster.Hosting.Stores;
+using Cluster.Hosting.Workers;
 
 namespace Cluster.Tracker.Space;
 
@@ -9,10 +10,7 @@ namespace Cluster.Tracker.Space;
 public sealed class StoreCounter(PinTracker tracker, SpaceUseList spaceUses, TimeProvider timeProvider, ILogger logger)
 {
     /// <summary>Each step syncs several files, so the steps take at most one part in so many of a disk's time.</summary>
-    private const int RestFactor = 50;
-
-    private static readonly TimeSpan MinRest = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxRest = TimeSpan.FromSeconds(30);
+    private static readonly WorkRest Rest = new(50) { Min = TimeSpan.FromSeconds(1), Max = TimeSpan.FromSeconds(30) };
 
     private readonly Lock _lock = new();
     private readonly IStoreCounters? _counters = tracker.Settings.StoreCounters;
@@ -54,8 +52,7 @@ public sealed class StoreCounter(PinTracker tracker, SpaceUseList spaceUses, Tim
         {
             var began = timeProvider.GetTimestamp();
             var isDone = TryAdvance();
-            var ticks = Math.Clamp(timeProvider.GetElapsedTime(began).Ticks * RestFactor, MinRest.Ticks, MaxRest.Ticks);
-            await Task.Delay(isDone ? TimeSpan.FromTicks(ticks) : MaxRest, timeProvider, cancellationToken);
+            await Task.Delay(isDone ? Rest.After(timeProvider.GetElapsedTime(began)) : Rest.Max, timeProvider, cancellationToken);
             if (isDone)
                 await tracker.CopiesChanged.WaitAsync(cancellationToken);
         }

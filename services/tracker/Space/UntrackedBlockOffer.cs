@@ -26,10 +26,8 @@ internal sealed class UntrackedBlockOffer(
     private const int PinsPerCall = 128;
 
     /// <summary>An adopted repository can keep its old blocks for good, so offers take at most one part in so many of the time.</summary>
-    private const int RestFactor = 100;
+    private static readonly WorkRest Rest = new(100) { Min = TimeSpan.FromSeconds(5), Max = TimeSpan.FromMinutes(30) };
 
-    private static readonly TimeSpan MinRest = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan MaxRest = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
 
     private readonly State.StateClient _state = new(consensus);
@@ -69,11 +67,10 @@ internal sealed class UntrackedBlockOffer(
                 SpaceLog.OfferFailed(logger, untrackedBlocks.OfferError);
             }
 
-            var ticks = Math.Clamp(timeProvider.GetElapsedTime(began).Ticks * RestFactor, MinRest.Ticks, MaxRest.Ticks);
             var isUrgent = spaceUses.Record.Origin is not { HasOldBlocks: true } origin || OriginRule.IsLastOfferDue(origin);
-            rest = untrackedBlocks.OfferError is not null && isUrgent ? MinRest
+            rest = untrackedBlocks.OfferError is not null && isUrgent ? Rest.Min
                 : untrackedBlocks.KeptOrigin is null or { AdmitsOrders: true } ? Timeout.InfiniteTimeSpan
-                : TimeSpan.FromTicks(ticks);
+                : Rest.After(timeProvider.GetElapsedTime(began));
         }
     }
 

@@ -9,9 +9,8 @@ namespace Cluster.Consensus.Jobs;
 public sealed class JobRunner : IAsyncDisposable
 {
     /// <summary>Pause after a step, as a share of its duration: steps are slow when users keep the peer busy.</summary>
-    private const double PauseShare = 0.5;
+    private static readonly WorkRest Rest = new(0.5) { Max = TimeSpan.FromSeconds(1) };
 
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(10);
 
     private readonly JobStore _store;
@@ -131,8 +130,7 @@ public sealed class JobRunner : IAsyncDisposable
             _store.Save(job, progress);
 
             // Within the turn, so that many jobs take no more time from users than one.
-            var pause = _timeProvider.GetElapsedTime(started) * PauseShare;
-            await PauseAsync(pause < MaxPause ? pause : MaxPause, cancellationToken);
+            await PauseAsync(Rest.After(_timeProvider.GetElapsedTime(started)), cancellationToken);
             return progress;
         }
         finally

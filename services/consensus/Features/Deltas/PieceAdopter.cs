@@ -7,10 +7,7 @@ namespace Cluster.Consensus.Deltas;
 internal sealed class PieceAdopter(PinStore state, UploadStore uploads, TimeProvider timeProvider) : IWorker
 {
     /// <summary>A pass reads every piece, so the pause after it is this many times as long.</summary>
-    private const int PauseFactor = 50;
-
-    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
+    private static readonly WorkRest Rest = new(50) { Min = TimeSpan.FromSeconds(2), Max = TimeSpan.FromMinutes(1) };
 
     private ulong _sequence;
 
@@ -22,8 +19,7 @@ internal sealed class PieceAdopter(PinStore state, UploadStore uploads, TimeProv
         _sequence = state.Totals.Sequence;
         var pieces = uploads.ListReachable(PinScope.Background).SelectMany(static upload => upload.Pieces);
         await uploads.UnmarkAdoptedAsync(pieces, cancellationToken);
-        var pause = Math.Clamp(timeProvider.GetElapsedTime(start).Ticks * PauseFactor, MinPause.Ticks, MaxPause.Ticks);
-        return Pace.Idle.NotBefore(TimeSpan.FromTicks(pause));
+        return Pace.Idle.NotBefore(Rest.After(timeProvider.GetElapsedTime(start)));
     }
 
     public Task WaitAsync(CancellationToken cancellationToken) => state.WaitForChangeAsync(_sequence, cancellationToken);

@@ -13,7 +13,7 @@ internal sealed class LimitWorker(
     PinStore state, FolderRecorder coordinator, VersionCommitter committer, RemovalGate gate, TimeProvider timeProvider) : IWorker
 {
     /// <summary>The ratio of a pause to the search before it, so that long histories leave the processor to the changes.</summary>
-    private const int DelayFactor = 20;
+    private static readonly WorkRest Rest = new(20);
 
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
@@ -32,7 +32,7 @@ internal sealed class LimitWorker(
         var startedAt = timeProvider.GetTimestamp();
         _changed = catalog.WhenReplaced;
         var due = catalog.Limits.IsEmpty ? [] : ListDue();
-        var pause = timeProvider.GetElapsedTime(startedAt) * DelayFactor + MinDelay;
+        var pause = Rest.After(timeProvider.GetElapsedTime(startedAt)) + MinDelay;
         if (due.Count == 0)
         {
             var ages = catalog.Limits.Values.Select(static limits => limits.Age).Where(static age => age > TimeSpan.Zero).ToList();

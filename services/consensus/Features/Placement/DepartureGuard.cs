@@ -19,6 +19,7 @@ public sealed class DepartureGuard(
     public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly WorkRest PollRest = new(4) { Max = TimeSpan.FromMinutes(1) };
 
     /// <summary>Time for which a removal waits although no further copy gets verified and no byte gets hashed.</summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
@@ -166,7 +167,7 @@ public sealed class DepartureGuard(
             var report = await survey.SurveyDepartureAsync(peer, cancellationToken);
             if (isEnough(report))
                 return report;
-            await Task.Delay(MinPollInterval + (timeProvider.GetElapsedTime(started) * 4), timeProvider, cancellationToken);
+            await Task.Delay(MinPollInterval + PollRest.After(timeProvider.GetElapsedTime(started)), timeProvider, cancellationToken);
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed class SamplingWorker(
     private const int MaxConcurrentFollowers = 16;
 
     /// <summary>Ratio of the pause after a page to the time that it took to read the page from the database.</summary>
-    private const int PauseFactor = 20;
+    private static readonly WorkRest Rest = new(20);
 
     /// <summary>A follower that has used up this time in a page is left to the next round, or it would hold up the others.</summary>
     private static readonly TimeSpan MaxTimePerPage = TimeSpan.FromMinutes(5);
@@ -64,7 +64,7 @@ internal sealed class SamplingWorker(
         foreach (var progress in _round)
             progress.HasGaps |= progress.IsSkipped || progress.Due.Count > 0;
         if (!_isLastPage)
-            return Pace.After(ReadPage() * PauseFactor);
+            return Pace.After(Rest.After(ReadPage()));
         foreach (var progress in _round.Where(static each => !each.HasGaps))
             misses.OnAllSampled(progress.Follower, progress.FailuresAtStart);
         passed.Counts = _round.ToDictionary(static each => each.Follower, static each => each.Passed);

@@ -24,13 +24,13 @@ internal sealed class CopyObserver(
     IConsensus consensus, MetricCache metrics, ICopyCensus census, TimeProvider timeProvider, ILogger logger, CopyDemand demand,
     IFailedPinSource failures) : IWorker
 {
-    /// <summary>Ratio of a delay to the work before it, which leaves the processor to the users.</summary>
-    private const int DelayFactor = 19;
-
     /// <summary>When more users wait for the same content, all of its owners get the event.</summary>
     private const int MaxWriters = 256;
 
     private const int MaxTidiedRows = 4096;
+
+    /// <summary>Ratio of a delay to the work before it, which leaves the processor to the users.</summary>
+    private static readonly WorkRest Rest = new(19);
 
     private static readonly Backoff Delays = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(5), Factor: 1.5);
     private static readonly TimeSpan ScanInterval = TimeSpan.FromMinutes(1);
@@ -61,7 +61,7 @@ internal sealed class CopyObserver(
         _backoff = Delays.Next(_backoff);
         await CountNewAsync(position, deadline.Token);
         await RecountAsync(deadline.Token);
-        var pause = Min(timeProvider.GetElapsedTime(began) * DelayFactor, Delays.Max / 2) + TimeSpan.FromMilliseconds(1);
+        var pause = Min(Rest.After(timeProvider.GetElapsedTime(began)), Delays.Max / 2) + TimeSpan.FromMilliseconds(1);
         if (timeProvider.GetElapsedTime(0) >= _scanAt)
             await ScanAsync(deadline.Token);
         return _recountAfter.IsDefined ? Pace.After(pause) : Pace.IdleFor(pause + _backoff).NotBefore(pause);
@@ -101,7 +101,7 @@ internal sealed class CopyObserver(
             var unrecorded = failed.Where(cid => ReadRow(cid).Phase is CopyPhase.Replicated or CopyPhase.Waiting);
             foreach (var page in unrecorded.Chunk(CopyLimits.MaxCids))
                 await CountFailedAsync(page, cancellationToken);
-            _schedule.OnLooked(isBusy, Min(timeProvider.GetElapsedTime(began) * DelayFactor, ScanInterval));
+            _schedule.OnLooked(isBusy, Min(Rest.After(timeProvider.GetElapsedTime(began)), ScanInterval));
         }
 
         return _schedule.Delay is { } delay ? Pace.IdleFor(delay) : Pace.Idle;
@@ -201,7 +201,7 @@ internal sealed class CopyObserver(
         var events = new List<JournalEntry>();
         await census.TakeAsync(new CensusQuery { Filter = count => count.Good < count.Needed }, VisitAsync, cancellationToken);
         Commit(batch, events);
-        _scanAt = timeProvider.GetElapsedTime(0) + ScanInterval + (timeProvider.GetElapsedTime(began) * DelayFactor);
+        _scanAt = timeProvider.GetElapsedTime(0) + ScanInterval + Rest.After(timeProvider.GetElapsedTime(began));
 
         ValueTask<bool> VisitAsync(PinCensus pin)
         {

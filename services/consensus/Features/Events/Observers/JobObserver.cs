@@ -25,7 +25,8 @@ internal sealed class JobObserver(
     Func<PeerId, V1.ScrubRequest, CancellationToken, Task<V1.ScrubResponse>> scrub) : IWorker
 {
     private const int MaxJobsPerStep = 1024;
-    private const int DelayFactor = 19;
+
+    private static readonly WorkRest Rest = new(19);
 
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(15);
@@ -87,7 +88,7 @@ internal sealed class JobObserver(
                 isRunning = true;
         }
 
-        return isRunning ? Pace.IdleFor(MinDelay + (timeProvider.GetElapsedTime(began) * DelayFactor)) : Pace.Idle;
+        return isRunning ? Pace.IdleFor(MinDelay + Rest.After(timeProvider.GetElapsedTime(began))) : Pace.Idle;
     }
 
     public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(_jobsChanged, cancellationToken);

@@ -23,10 +23,9 @@ internal sealed class ReplacementObserver(IConsensus consensus, MetricCache metr
     private const int MaxOutages = 4096;
 
     /// <summary>Ratio of a delay to the work before it, which leaves the processor to the repair.</summary>
-    private const int DelayFactor = 19;
+    private static readonly WorkRest Rest = new(19) { Max = TimeSpan.FromMinutes(5) };
 
     private static readonly Backoff Delays = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30), Factor: 1.25);
-    private static readonly TimeSpan MaxWorkDelay = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(15);
 
     private readonly Signal _signal = new();
@@ -64,8 +63,7 @@ internal sealed class ReplacementObserver(IConsensus consensus, MetricCache metr
 
         _delay = watched.Except(_watched).Any() ? Delays.First : Delays.Next(_delay);
         _watched = watched;
-        var workDelay = timeProvider.GetElapsedTime(began) * DelayFactor;
-        return watched.Count == 0 ? Pace.Idle : Pace.IdleFor(_delay + (workDelay < MaxWorkDelay ? workDelay : MaxWorkDelay));
+        return watched.Count == 0 ? Pace.Idle : Pace.IdleFor(_delay + Rest.After(timeProvider.GetElapsedTime(began)));
     }
 
     public Task WaitAsync(CancellationToken cancellationToken) => _signal.WaitAsync(cancellationToken);

@@ -16,13 +16,12 @@ public sealed class ShardRepairWorker(
     RemovalGate gate, ClusterOptions settings, TimeProvider timeProvider, Random random, ILogger logger) : IWorker
 {
     /// <summary>A pass reads every part, so the pause after it is this many times as long.</summary>
-    private const int PauseFactor = 10;
+    private static readonly WorkRest Rest = new(10) { Max = TimeSpan.FromMinutes(1) };
 
     // One peer's write is enough for all, so they do not begin at the same moment.
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(4);
 
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromMinutes(2);
 
@@ -47,7 +46,7 @@ public sealed class ShardRepairWorker(
             return Pace.After(_pause + MinDelay + ((MaxDelay - MinDelay) * random.NextDouble()));
         var start = timeProvider.GetTimestamp();
         var pace = await RunOnceAsync(cancellationToken);
-        _pause = TimeSpan.FromTicks(Math.Min(timeProvider.GetElapsedTime(start).Ticks * PauseFactor, MaxPause.Ticks));
+        _pause = Rest.After(timeProvider.GetElapsedTime(start));
         return pace;
     }
 

@@ -11,10 +11,9 @@ internal sealed class ComparisonWorker(VersionComparer comparer, PinStore state,
     private const int PageSize = 256;
 
     /// <summary>The ratio of a pause to the pass before it, so that versions which cannot be compared take little of the time.</summary>
-    private const int DelayFactor = 10;
+    private static readonly WorkRest Rest = new(10) { Max = TimeSpan.FromMinutes(10) };
 
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(10);
     private static readonly Backoff IdleDelays = new(MinDelay, TimeSpan.FromMinutes(5));
 
     private Task _changed = Task.CompletedTask;
@@ -44,8 +43,7 @@ internal sealed class ComparisonWorker(VersionComparer comparer, PinStore state,
 
         if (ReadPage(after: null).Length == 0)
             return Pace.Idle.NotBefore(MinDelay);
-        var pause = timeProvider.GetElapsedTime(started) * DelayFactor;
-        return Pace.IdleFor(_backoff).NotBefore(MinDelay).NotBefore(pause < MaxPause ? pause : MaxPause);
+        return Pace.IdleFor(_backoff).NotBefore(MinDelay).NotBefore(Rest.After(timeProvider.GetElapsedTime(started)));
     }
 
     public Task WaitAsync(CancellationToken cancellationToken) => _changed.WaitAsync(cancellationToken);
