@@ -61,6 +61,10 @@ public sealed class SavedPinTests : IAsyncLifetime
         Assert.Equal(owner, _new.State.Sites.Current.FindByName("blog")?.Owner);
         Assert.NotNull(_new.State.Folders.Current.Find(new(owner, "diary")));
         Assert.Equal(Outcome.Present, Assert.Single(await saved.RestorePinsAsync(_new, options)).Outcome);
+
+        var again = await saved.RestoreRecordsAsync(_new, new() { User = "anna", AdoptPins = true });
+        var note = again.Single(each => each is { Kind: "user", Name: "anna" }).Reason;
+        Assert.Equal(!isAdopted, note.Contains($"users handover {owner} anna", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ namespace Cluster.Consensus.Tests.Copies;
 /// <summary>Peer 1 runs, peer 2 is dead, and peer 3 is down for maintenance.</summary>
 public sealed class SpareAdviceTests
 {
-    private static readonly SpareAdvice Advice = new(new HashSet<Libp2p.PeerId> { Id(1) }, [Id(3)]);
+    private static readonly SpareAdvice Advice = new(new HashSet<Libp2p.PeerId> { Id(1) }, [Id(3)], DateTimeOffset.UnixEpoch.AddHours(1));
 
     [Theory]
     [InlineData(SpareReason.Confirmation, 2, "^ipfs-cluster-ctl peers drain ")]
@@ -23,6 +23,17 @@ public sealed class SpareAdviceTests
 
         Assert.Matches(command, group.Command);
         Assert.Equal((group.Command == "pin rm", holder == 2 ? $"{Id(2)}" : ""), (group.AwaitedCid.Length > 0, group.AwaitedPeer));
+    }
+
+    [Theory]
+    [InlineData(59, "")]
+    [InlineData(45, "ipfs-cluster-ctl repair")]
+    public void A_repair_is_advised_only_when_a_move_takes_longer_than_usual(int spareAtMinute, string command)
+    {
+        var since = new Google.Protobuf.WellKnownTypes.Timestamp { Seconds = 60 * spareAtMinute };
+        var group = new SpareGroup { Reason = SpareReason.Confirmation, AwaitedCid = Cid(1).ToString(), OldestTime = since };
+        Advice.Correct(group, Request(1, Factors(1, 1)) with { Allocations = [Id(1)] });
+        Assert.Equal(command, group.Command);
     }
 
     [Theory]

@@ -21,6 +21,13 @@ internal sealed class SavedOwners(AccessList access, Api.RestoreOptions options)
             + $"{NamesakeRule.GetFormerName(present)}, and \"users handover\" passes them on"
         : null;
 
+    /// <summary>Returns the note for pins that this restore cannot adopt, because they are back already; null if there are none.</summary>
+    public string? FindUnadopted(User saved, Func<string, bool> hasPins) =>
+        options.AdoptPins && access.Users.GetValueOrDefault(saved.Name) is { } present
+        && NamesakeRule.GetFormerName(present) is var former && hasPins(former)
+            ? $"an earlier restore has left pins with {former}. Run \"users handover {former} {present.Name}\" to pass them on"
+            : null;
+
     /// <summary>Returns a saved request with the owner to whom it comes back.</summary>
     public PinningRequest Assign(PinningRequest request) =>
         options.AdoptPins ? NamesakeRule.Adopt(request, access)

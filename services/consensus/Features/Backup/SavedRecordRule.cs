@@ -114,7 +114,8 @@ internal sealed class SavedRecordRule(PinStore state, StateSnapshot snapshot, Ap
 
     private Api.RestoreResult DecideUser(User user, Pin record)
     {
-        if (_owners.IsSelected(user.Name) && _owners.FindNamesake(user) is { } reason)
+        var note = _owners.FindNamesake(user) ?? _owners.FindUnadopted(user, owner => state.Owners.GetUsage(owner).Pins > 0);
+        if (_owners.IsSelected(user.Name) && note is { } reason)
             return RestoreResults.Skipped(reason);
         if (Select(user.Name, _users.ContainsKey(user.Name)) is { } result)
             return result;

@@ -10,9 +10,13 @@ namespace Cluster.Consensus.Copies;
 /// </summary>
 /// <param name="Running">The peers that send pings.</param>
 /// <param name="InMaintenance">The peers that are expected back, whether or not they run.</param>
-internal sealed record SpareAdvice(IReadOnlySet<PeerId> Running, IReadOnlyCollection<PeerId> InMaintenance)
+/// <param name="Now">The time of the report.</param>
+internal sealed record SpareAdvice(IReadOnlySet<PeerId> Running, IReadOnlyCollection<PeerId> InMaintenance, DateTimeOffset Now)
 {
     private const string Program = "ipfs-cluster-ctl";
+
+    /// <summary>Every moved copy waits for the release delay and a hash on its new holders, which no repair shortens.</summary>
+    private static readonly TimeSpan OrdinaryWait = TimeSpan.FromMinutes(10);
 
     /// <param name="group">The entry, which is changed.</param>
     /// <param name="awaited">The record of its awaited pin; null if it awaits none, or if that is not listed.</param>
@@ -35,6 +39,8 @@ internal sealed record SpareAdvice(IReadOnlySet<PeerId> Running, IReadOnlyCollec
         if (silent.Except(InMaintenance).ToArray() is [var dead, ..])
             (group.AwaitedPeer, group.Command) = (dead.ToString(), $"{Program} peers drain {dead}");
         else
-            group.Command = silent.Length > 0 || pin.IsOnAllPeers ? "" : $"{Program} repair";
+            group.Command = silent.Length > 0 || pin.IsOnAllPeers || IsRecent(group) ? "" : $"{Program} repair";
     }
+
+    private bool IsRecent(SpareGroup group) => group.OldestTime is { } since && Now - since.ToDateTimeOffset() < OrdinaryWait;
 }

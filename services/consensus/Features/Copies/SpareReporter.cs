@@ -43,7 +43,8 @@ internal sealed class SpareReporter(
         var request = new V1.ReportSpareCopiesRequest { CidBytes = listsCids ? (uint)(MaxCidBytes / live.Count) : 0 };
         var advice = new SpareAdvice(
             metrics.Latest("ping").Select(static ping => ping.Peer).Append(local.Id).ToHashSet(),
-            [.. consensus.State.Jobs.GetPeers(Pinset.SystemRecords.ClusterJobType.Maintenance, timeProvider.GetUtcNow())]);
+            [.. consensus.State.Jobs.GetPeers(Pinset.SystemRecords.ClusterJobType.Maintenance, timeProvider.GetUtcNow())],
+            timeProvider.GetUtcNow());
         var reports = await Task.WhenAll(peers.Select(async peer =>
         {
             var report = live.Contains(peer.Key)
