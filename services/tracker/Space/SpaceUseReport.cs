@@ -137,7 +137,7 @@ public sealed class SpaceUseReport(
 
         if (group.Reason == SpareReason.LostRecord)
         {
-            group.Command = $"{Program} pin add CID";
+            group.Command = SpaceUseText.PinCommand;
             group.NeedsOperator = true;
         }
 

@@ -5,6 +5,9 @@ namespace Cluster.Hosting.Stores;
 /// <summary>Puts the entries of a peer's list of what holds space into words, so that all reports say the same.</summary>
 public static class SpaceUseText
 {
+    /// <summary>The command that gives content with a lost record a new one.</summary>
+    public const string PinCommand = "ipfs-cluster-ctl pin add CID";
+
     /// <summary>Returns whether an entry keeps the peer from collecting any garbage.</summary>
     public static bool StopsCollections(SpareGroup use) => use.Reason is SpareReason.OldBlocks or SpareReason.Collection;
 
@@ -28,7 +31,7 @@ public static class SpaceUseText
             SpareReason.Checking => use.Message.Length > 0 ? $"the check has failed: {use.Message}" : "the deletion is under way",
             SpareReason.Failed => $"the unpin has failed: {use.Message}",
             SpareReason.NoRecord => "the pinset has no record of the upload",
-            SpareReason.LostRecord => "the record of an upload was lost with its sender, so it may be the only copy",
+            SpareReason.LostRecord => "the trusted peers have lost its record, so it may be the only copy",
             SpareReason.OldBlocks => "its IPFS daemon has blocks that are older than its records"
                 + (use.Message.Length > 0 ? $" ({use.Message})" : ""),
             SpareReason.Garbage => "blocks without a pin stay until a garbage collection",

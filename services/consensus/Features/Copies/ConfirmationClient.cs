@@ -91,8 +91,8 @@ public sealed class ConfirmationClient(
             await Parallel.ForAsync(0, pins.Count, options, async (i, stopped) =>
             {
                 var info = await peers.TrackerOf(peer).StatusAsync(pins[i].Cid, 0, stopped);
-                var obstacle = info.Status == V1.TrackerStatus.Pinned ? null : "it has not pinned the CID yet";
-                results[i] = new PeerConfirmation(info.IpfsPeerId, obstacle);
+                var isPinned = info.Status == V1.TrackerStatus.Pinned && !LegacyStatus.IsOutdated(info, pins[i]);
+                results[i] = new PeerConfirmation(info.IpfsPeerId, isPinned ? null : "it has not pinned the CID yet");
             });
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)

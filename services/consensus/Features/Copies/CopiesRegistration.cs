@@ -107,6 +107,7 @@ internal static class CopiesRegistration
         services.AddSingleton<HashingHandler>();
         services.AddPeerHandler(HashingHandler.Method, static provider => provider.GetRequiredService<HashingHandler>().HandleAsync);
         services.AddSingleton<InboundUploads>();
+        services.AddSingleton<OrphanedPins>();
         services.AddSingleton<UnreportedUploads>();
         services.AddSingleton<IUnreportedUploads>(static provider => provider.GetRequiredService<UnreportedUploads>());
         services.AddPeerHandler(UnreportedUploads.Method, static provider => provider.GetRequiredService<UnreportedUploads>().HandleAsync);

@@ -197,7 +197,8 @@ public sealed class CopyQueries(
             (awaited, summary.Peers.FirstOrDefault(each => each.Peer == peer)) switch
             {
                 ([{ IsLost: true } lost, ..], _) => Refuse(
-                    $"{peer} may have the only copy of an upload whose record was lost; run \"pin add {lost.Cid.ToCid()}\" first"),
+                    $"{peer} may have the only copy of content whose record was lost; run \"pin add {lost.Cid.ToCid()}\" first, "
+                    + "and the same for all that \"health spare --list\" names"),
                 ([var upload, ..], _) => Refuse(
                     $"{peer} may have the only copy of an upload that {upload.Sender.ToOptionalPeerId()} has not reported; "
                     + "repeat the command when that peer is running, or drain it if it is gone")

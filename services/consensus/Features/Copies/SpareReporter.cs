@@ -2,6 +2,7 @@ using Cluster.Consensus.Census;
 using Cluster.Consensus.Metrics;
 using Cluster.Consensus.PeerCalls;
 using Cluster.Consensus.Replication;
+using Cluster.Contracts;
 using Cluster.Contracts.Api.V1;
 using Cluster.Hosting.Stores;
 using Grpc.Core;
@@ -14,7 +15,8 @@ namespace Cluster.Consensus.Copies;
 /// <summary>Both sides of the report of the copies that wait for deletion. Thread-safe.</summary>
 internal sealed class SpareReporter(
     IPeerCalls calls, IConsensus consensus, KnownMembers known, MetricCache metrics, LocalPeer local,
-    V1.SpareService.SpareServiceClient tracker, UnlistedContent unlisted, TimeProvider timeProvider) : ISpaceWaits
+    V1.SpareService.SpareServiceClient tracker, UnlistedContent unlisted, UnreportedUploads unreported, TimeProvider timeProvider)
+    : ISpaceWaits
 {
     private const string NotTrusted = "it does not trust the contacted peer";
     private const int MaxCidBytes = 2 << 20;
@@ -51,6 +53,12 @@ internal sealed class SpareReporter(
                 ? await RequestAsync(peer.Key, request, cancellationToken)
                 : new PeerSpareCopies { Error = "it sends no pings" };
             report.Peer = peer.Value;
+            if (report.Error.Length == 0 && !consensus.IsTrusted(peer.Key)
+                && await unreported.FindOrphanedAsync(peer.Key, cancellationToken) is [_, ..] orphaned)
+            {
+                report.Groups.Add(DescribeOrphaned(orphaned, request.CidBytes));
+            }
+
             foreach (var group in report.Groups.Append(report.Garbage).OfType<SpareGroup>())
             {
                 advice.Correct(group, Ipld.Cid.TryParse(group.AwaitedCid, out var cid, out _) ? consensus.State.Find(cid) : null);
@@ -85,6 +93,16 @@ internal sealed class SpareReporter(
             return new() { Error = error.Status.Detail };
         }
     }
+
+    private SpareGroup DescribeOrphaned(List<V1.PinInfo> pins, long cidBytes) => new()
+    {
+        Reason = SpareReason.LostRecord,
+        Command = SpaceUseText.PinCommand,
+        NeedsOperator = true,
+        Copies = pins.Count,
+        Cids = { pins.Select(static pin => pin.Cid.ToCid().ToString()).TakeWhile(cid => (cidBytes -= cid.Length) >= 0) },
+        OldestTime = new() { Seconds = Math.Clamp(pins.Min(static pin => pin.Created?.Seconds ?? 0), 0, uint.MaxValue) },
+    };
 
     private SpareGroup DescribeGap(TimeSpan[] waits) => new()
     {

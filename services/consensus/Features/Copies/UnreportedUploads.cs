@@ -1,5 +1,7 @@
 using Cluster.Consensus.Census;
 using Cluster.Consensus.PeerCalls;
+using Cluster.Consensus.Replication;
+using Google.Protobuf;
 using Grpc.Core;
 using Libp2p;
 using V1 = Cluster.Contracts.V1;
@@ -9,7 +11,7 @@ namespace Cluster.Consensus.Copies;
 /// <summary>Asks a peer for the uploads whose senders have not reported, and answers other peers in turn. Thread-safe.</summary>
 public sealed class UnreportedUploads(
     IPeerCalls calls, V1.Connector.ConnectorClient connector, V1.OpenUploadService.OpenUploadServiceClient gateway, InboundUploads inbound,
-    TimeProvider timeProvider) : IUnreportedUploads
+    OrphanedPins orphans, IConsensus consensus, ClusterOptions options, TimeProvider timeProvider) : IUnreportedUploads
 {
     private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(2);
 
@@ -28,8 +30,18 @@ public sealed class UnreportedUploads(
         var result = await calls.CallAsync(peer, Method, new(), cancellationToken);
         if (!result.Succeeded)
             return result.Error.Kind is PeerFailure.Busy or PeerFailure.TimedOut ? null : [];
-        return [.. result.Value.Unsettled];
+        if (await orphans.FindAsync(peer, result.Value.FollowerPosition, cancellationToken) is not { } lost)
+            return null;
+        return [.. result.Value.Unsettled, .. lost.Select(ToLostUpload)];
+
+        static V1.BeginCheckResponse.Types.Upload ToLostUpload(V1.PinInfo pin) => new() { Cid = pin.Cid, IsLost = true };
     }
+
+    /// <summary>Returns the <see cref="OrphanedPins"/> of a follower that answers.</summary>
+    public async Task<List<V1.PinInfo>> FindOrphanedAsync(PeerId follower, CancellationToken cancellationToken) =>
+        (await calls.CallAsync(follower, Method, new(), cancellationToken)).Value is { } response
+            ? await orphans.FindAsync(follower, response.FollowerPosition, cancellationToken) ?? []
+            : [];
 
     /// <inheritdoc/>
     public async Task<bool> HasOpenAsync(PeerId peer, CancellationToken cancellationToken)
@@ -45,13 +57,15 @@ public sealed class UnreportedUploads(
         try
         {
             var check = await connector.BeginCheckAsync(new(), cancellationToken: cancellationToken);
-            return new() { Unsettled = { check.Unsettled }, OpenUploads = isOpen || check.OpenUploads };
+            return new() { Unsettled = { check.Unsettled }, OpenUploads = isOpen || check.OpenUploads, FollowerPosition = GetPosition() };
         }
         catch (RpcException) when (!cancellationToken.IsCancellationRequested)
         {
             // The census reports a peer without a connector as one whose IPFS daemon is down.
-            return new() { OpenUploads = isOpen };
+            return new() { OpenUploads = isOpen, FollowerPosition = GetPosition() };
         }
+
+        ByteString GetPosition() => options.FollowerMode ? ByteString.CopyFrom(consensus.GetPosition()) : ByteString.Empty;
     }
 
     /// <summary>

@@ -59,6 +59,7 @@ internal sealed class OlderPeer(PeerProcess process)
             Peer = _machine.Peer,
             IpfsPeerId = _machine.IpfsId,
             Status = status,
+            Created = _replica.Find(content.Root.Cid)?.Timestamp.ToMessage(),
             Timestamp = process.Clock.GetUtcNow().ToMessage(),
         };
     }

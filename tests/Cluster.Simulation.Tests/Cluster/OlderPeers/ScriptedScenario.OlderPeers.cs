@@ -21,9 +21,23 @@ internal sealed partial class ScriptedScenario
             Script.OlderPeerAloneHasFetched => PinDuringRebootAsync(isOnAllPeers: true),
             Script.OlderPeerCopiesMarkBack => CopyMarkBackAsync(),
             Script.OlderPeerRepinsUpdate => RepinUpdateAsync(),
+            Script.OlderPeerHasOnlyRoot => WidenUnheardAsync(),
             Script.OlderPeerMeetsMoves => MoveBesideOlderPeerAsync(),
             _ => throw new ArgumentOutOfRangeException(nameof(script)),
         };
+    }
+
+    /// <summary>The older peer has not heard that a direct pin has become recursive, and so still calls it pinned.</summary>
+    private async Task WidenUnheardAsync()
+    {
+        Older.Repo.Put(Subject.Root);
+        await PutAsync(CreatePin(Subject, Older) with { MaxDepth = 0, Options = Copies(1) with { Mode = PinMode.Direct } });
+        await UntilAsync(() => Older.Repo.KeepsRoot(Subject));
+        await PassAsync(2);
+
+        var whole = CreatePin(Subject, Older);
+        var confirmation = await Peer.Get<Consensus.Copies.ConfirmationClient>().RequestAsync(Older.Id, [whole], default);
+        Assert.NotNull(Assert.Single(confirmation).Obstacle);
     }
 
     /// <summary>The only copy is on the older peer, which is down while the pin is written again with one copy.</summary>

@@ -109,6 +109,10 @@ internal sealed class GraceOracle(SimCluster cluster)
     {
         if (IsListed(machine, content))
             GetFacts(machine).LastMarked[content] = cluster.Scheduler.RunningTime;
+
+        // The tracker of a member that is joining again still goes by its former pinset, so the removal has yet to arrive there too.
+        else if (machine.Process!.FindRow(content) is { InPinset: true })
+            GetFacts(machine).LastHeld.Remove(content);
     }
 
     /// <summary>Called before a machine unpins a content.</summary>

@@ -92,6 +92,35 @@ internal sealed partial class ScriptedScenario
         await UntilAsync(() => !Follower.Repo.Pins.Contains(old));
     }
 
+    /// <summary>An upload and its record have reached only a follower, whose disk must not count as safe to erase.</summary>
+    private async Task StopBesideOrphanedPinAsync()
+    {
+        var writer = cluster.Machines[1];
+        writer.Side = Follower.Side = 1;
+        await new SimGateway(writer.Process!, caller: null).AddAsync(new() { Options = Copies(1) }, Subject, Subject.Blocks);
+        await UntilAsync(() => Follower.Process!.FindRow(Subject) is { HasCopy: true, InPinset: true });
+        await PassAsync(5);
+        writer.KillPeer();
+        writer.ErasePeerDisk();
+        writer.Side = Follower.Side = 0;
+        writer.StartPeer();
+        await PassAsync(60);
+
+        var copies = new Api.CopyService.CopyServiceClient(Peer.Channel);
+        var erase = new Api.CheckStopRequest { Peers = { $"{Follower.Id}" }, Erase = true };
+        var refusal = await Assert.ThrowsAsync<Grpc.Core.RpcException>(() => copies.CheckStopAsync(erase).ResponseAsync);
+        Assert.Contains($"pin add {Subject.CidText}", refusal.Status.Detail, StringComparison.Ordinal);
+        Assert.Equal([Subject.CidText], await ListLostAsync());
+
+        await PinByCidAsync(Subject, Copies(1));
+        await PassAsync(30);
+        Assert.Empty(await ListLostAsync());
+        Assert.Equal(1, (await copies.CheckStopAsync(erase)).LastCopies);
+
+        async Task<IEnumerable<string>> ListLostAsync() => (await copies.CountSpareCopiesAsync(new() { ListCids = true })).Peers
+            .SelectMany(peer => peer.Groups).Where(group => group.Reason == Api.SpareReason.LostRecord).SelectMany(group => group.Cids);
+    }
+
     /// <summary>A majority has a version, but not the older record of its site.</summary>
     private async Task KeepVersionWithoutSiteAsync()
     {

@@ -23,7 +23,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
         new(CountPeers(script), CountRegions(script), CreateOptions(script), new(), new())
         {
             Followers = script is Script.LoweringDropsLyingFollower or Script.FollowerLosesAllBlocks or Script.LastPublisherIsDrained
-                or Script.FollowerHasGapOfLostPeer or Script.SenderOfFollowerIsDrained ? 1
+                or Script.FollowerHasGapOfLostPeer or Script.SenderOfFollowerIsDrained or Script.FollowerHasOrphanedPin ? 1
                 : script is Script.FollowerHasOrphanedChanges ? 2 : 0,
             Crdt = new() { MaxHistoryBytes = script is Script.RequestIsInSharedGap or Script.SharedGapLasts ? 1 << 20 : 0 },
 
@@ -92,7 +92,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             : TimeSpan.Zero,
         StateSyncInterval = TimeSpan.FromSeconds(15),
         PinOnlyOnUntrustedPeers = script is Script.LastPublisherIsDrained or Script.FollowerHasGapOfLostPeer
-            or Script.FollowerHasOrphanedChanges or Script.SenderOfFollowerIsDrained,
+            or Script.FollowerHasOrphanedChanges or Script.SenderOfFollowerIsDrained or Script.FollowerHasOrphanedPin,
     };
 
     private static PinOptions Copies(int count) => new() { Replication = new(count, count) };
@@ -195,6 +195,7 @@ internal sealed partial class ScriptedScenario(SimCluster cluster)
             Script.FetchOutlastsRestarts => FetchAcrossRestartsAsync(),
             Script.FollowerHasGapOfLostPeer => LeaveGapOnFollowerAsync(),
             Script.FollowerHasOrphanedChanges => FreeBesideOrphanedChangesAsync(),
+            Script.FollowerHasOrphanedPin => StopBesideOrphanedPinAsync(),
             Script.HoldersMissDropOfHolder => MissDropOfHolderAsync(),
             Script.PinMovesDuringStopCheck => MoveDuringStopCheckAsync(),
             Script.SiteIsInSharedGap => KeepVersionWithoutSiteAsync(),

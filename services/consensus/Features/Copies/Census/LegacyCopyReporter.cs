@@ -33,7 +33,7 @@ public sealed class LegacyCopyReporter(IRemotePeers peers, PinStore state, Metri
         foreach (var cids in request.Cids.Chunk(MaxConcurrentStatuses))
         {
             var statuses = await Task.WhenAll(cids.Select(cid => tracker.StatusAsync(cid.ToCid(), 0, cancellationToken).AsTask()));
-            page.Copies.Add(statuses.Select(ToCopy));
+            page.Copies.Add(statuses.Select(ToCurrentCopy));
         }
 
         if (request.Cids.Count == 0)
@@ -55,6 +55,14 @@ public sealed class LegacyCopyReporter(IRemotePeers peers, PinStore state, Metri
 
         page.Complete = true;
         yield return page;
+    }
+
+    private V1.ReportedCopy ToCurrentCopy(V1.PinInfo status)
+    {
+        var copy = ToCopy(status);
+        if (copy.State == CopyState.Good && LegacyStatus.IsOutdated(status, state.Find(status.Cid.ToCid())))
+            copy.State = CopyState.Waiting;
+        return copy;
     }
 
     private static V1.ReportedCopy ToCopy(V1.PinInfo status) => new()

@@ -63,7 +63,7 @@ internal sealed class MoveReportBuilder(ICopyCensus census, bool isInForce)
     public void AddBlocked(V1.BeginCheckResponse.Types.Upload upload) => AddBlocked(
         upload.Cid,
         upload.IsLost
-            ? "the record of an upload was lost with its sender; pin it with \"pin add\""
+            ? "the trusted peers have lost its record; pin it with \"pin add\""
             : $"an upload waits until {upload.Sender.ToOptionalPeerId()} reports; start that peer, or drain it if it is gone");
 
     /// <summary>Adds the uploads that the drained peer is still receiving. They have no CID yet, and count as one pin.</summary>
