@@ -62,7 +62,7 @@ public sealed class ClusterSimulationTests
 
     [Theory, Trait("Category", "Long")]
     [InlineData(BrokenFeature.StopsWithoutHashing, "check 2")]
-    [InlineData(BrokenFeature.ExpiresByOwnClock, "check 6")]
+    [InlineData(BrokenFeature.ExpiresByOwnClock, "check 5")]
     [InlineData(BrokenFeature.RequestsOverwritePins, "check 5")]
     [InlineData(BrokenFeature.NeedsNoMajority, "check 1")]
     [InlineData(BrokenFeature.ForgetsLostCopies, "check 3")]
