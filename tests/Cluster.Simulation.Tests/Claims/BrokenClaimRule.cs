@@ -8,7 +8,7 @@ public enum BrokenClaimRule
     /// <summary>A worker pins the content of a request again if it is missing.</summary>
     RestoresPins,
 
-    /// <summary>A repair writes a hold, which does not end with the write that it is based on.</summary>
+    /// <summary>A repair writes a plain pin, which does not end with the write that it is based on.</summary>
     NoBasedOn,
 
     /// <summary>A peer expires claims by its own clock and its own knowledge.</summary>

@@ -90,8 +90,12 @@ internal sealed class ClaimOracle(Cid unavailable, TimeProvider clock)
         bool MustLast(Told version) => version.Until > now && (version.Successor is not { } key
             || (versions.Contains(key) && versions[key].All(next => next.Content == unavailable && next.Successor is null)));
 
-        bool MayLast(Told version) => version.Until > now && (version.Successor is not { } key
+        bool MayLast(Told version) => version.Until > now && (version.Successor is not { } key || IsAwaitedByOthers(key)
             || versions[key].Any(next => next.Successor is null ? MayLackCopies(next) : MayLast(next)));
+
+        // The holders keep an old version for as long as anybody waits for the content that was to follow it.
+        bool IsAwaitedByOthers(string successor) => told.Exists(each => each.Key == successor && each.Content == unavailable)
+            && versions.Any(wish => wish.Any(each => each.Content == unavailable && each.Successor is null));
 
         bool MayLackCopies(Told version) => version.Content == unavailable || IsUnpinned(version, version.Content);
     }

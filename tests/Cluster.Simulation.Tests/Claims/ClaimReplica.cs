@@ -81,7 +81,7 @@ internal sealed class ClaimReplica : IConsensus
     public ValueTask<ulong> CommitAsync(IReadOnlyList<StateOperation> operations, CancellationToken cancellationToken)
     {
         if (_world.Broken == BrokenClaimRule.NoBasedOn)
-            operations = [.. operations.Select(each => each.Kind == StateOperationKind.Reallocate ? HoldAgain(each) : each)];
+            operations = [.. operations.Select(each => each.Kind == StateOperationKind.Reallocate ? WriteAgain(each) : each)];
         if (_world.IsRaft)
         {
             _world.Peers.ForEach(peer => peer.Replica.Apply(operations));
@@ -135,7 +135,8 @@ internal sealed class ClaimReplica : IConsensus
         return ValueTask.CompletedTask;
     }
 
-    private StateOperation HoldAgain(StateOperation reallocation) => StateOperation.Strengthen(State.Find(reallocation.Cid)!);
+    private StateOperation WriteAgain(StateOperation reallocation) =>
+        State.Find(reallocation.Cid) is { } pin ? StateOperation.Put(pin) : reallocation;
 
     private void Apply(IReadOnlyList<StateOperation> operations)
     {
