@@ -136,7 +136,7 @@ internal sealed class UploadSession(ServiceClients peer, AddParameters parameter
     public ValueTask StoreAsync(IReadOnlyList<Cid> roots, Coverage coverage, UploadKind kind, CancellationToken cancellationToken)
     {
         _coverage = coverage;
-        Destinations.Kind = kind;
+        Destinations.Kind = kind == UploadKind.Unspecified && Allocation.HasRule ? UploadKind.Ruled : kind;
 
         // An import that pins the root would hang on a peer that lacks a block of it.
         return Destinations.FinishAsync(roots, coverage == Coverage.Whole ? UploadPinning.Roots : UploadPinning.Blocks, cancellationToken);

@@ -289,6 +289,8 @@ public sealed class ObserverTests : IAsyncLifetime
 
     private sealed class FakeFailedPins : IFailedPinSource
     {
+        public int CountPeers() => 3;
+
         public List<Ipld.Cid> Cids { get; } = [];
 
         public int Reads { get; private set; }

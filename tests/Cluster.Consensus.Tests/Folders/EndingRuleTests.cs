@@ -92,6 +92,55 @@ public sealed class EndingRuleTests : IAsyncLifetime
         Assert.Equal([1], _folders.ListKept(owner));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("alice")]
+    public async Task A_version_that_was_restored_needs_its_pin_again(string owner)
+    {
+        var folder = Docs with { Owner = owner };
+        await _folders.AddAsync(folder, 1);
+        await _folders.ChangeAsync(folder, 2);
+        await UnpinAsync(folder, 2);
+        _folders.Peer.Clock.Advance(TimeSpan.FromSeconds(2));
+        await RestoreAsync(folder, 2);
+        await _folders.AddAsync(folder with { Name = "export" }, 2);
+
+        await AssertFailsAsync(ClusterErrorKind.FailedPrecondition, "the pin \"export\"", UnpinAsync(folder, 2));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("alice")]
+    public async Task A_restored_pin_does_not_take_back_a_name_that_an_older_pin_has_got_since(string owner)
+    {
+        var label = new FolderKey(owner, "report");
+        await _folders.AddAsync(label with { Name = "draft" }, 1);
+        _folders.Peer.Clock.Advance(TimeSpan.FromSeconds(5));
+        await _folders.AddAsync(label, 2);
+        await UnpinAsync(label, 2);
+        _folders.Peer.Clock.Advance(TimeSpan.FromSeconds(5));
+        await _folders.AddAsync(label, 1);
+
+        await RestoreAsync(label, 2);
+
+        Assert.Equal(TestPeer.Cid(1), _folders.GetHistory(label).Heads[0].Cid);
+    }
+
+    [Fact]
+    public async Task A_folder_whose_head_was_unpinned_does_not_get_the_expiry_of_a_later_pin_of_its_CID()
+    {
+        await _folders.AddAsync(Docs, 1);
+        await _folders.ChangeAsync(Docs, 2, unpin: true);
+        await UnpinAsync(Docs, 2);
+        _folders.Peer.Clock.Advance(TimeSpan.FromSeconds(2));
+        var expiry = Model.GoTime.FromDateTimeOffset(_folders.Peer.Clock.GetUtcNow().AddDays(1));
+        await _folders.AddAsync(Docs with { Name = "export" }, 2, new() { ExpireAt = expiry });
+
+        await _folders.ChangeAsync(Docs, 3);
+
+        Assert.False(_folders.Peer.State.Find(TestPeer.Cid(3))!.Options.HasExpiry);
+    }
+
     [Fact]
     public async Task A_pin_of_two_folders_ends_with_the_last_of_them_whichever_has_labeled_it()
     {
@@ -131,6 +180,9 @@ public sealed class EndingRuleTests : IAsyncLifetime
 
     private async Task UnpinAsync(FolderKey folder, int number, bool force = false) =>
         await _folders.Peer.Operations.UnpinAsync(GetScope(folder).WithForce(force), TestPeer.Cid(number), default);
+
+    private async Task RestoreAsync(FolderKey folder, int number) =>
+        await _folders.Peer.Get<Consensus.Undo.PinRestorer>().RestoreAsync(GetScope(folder), TestPeer.Cid(number), default);
 
     private Task<Contracts.Api.V1.ForgetFolderVersionResponse> ForgetAsync(FolderKey folder, string version) =>
         _folders.Peer.Get<EndingCalls>().ForgetAsync(folder, GetScope(folder), new() { Version = version }, default);

@@ -32,6 +32,15 @@ public sealed class UploadRecoveryTests : IAsyncLifetime
         Assert.Equal((PinType.Data, PinDepth.Recursive), (Claim!.Type, Claim.MaxDepth));
     }
 
+    [Fact]
+    public async Task An_upload_whose_placement_rule_is_lost_stays_on_the_peer_that_has_received_it()
+    {
+        _peer.HaveFreeSpace(0, 1, 2);
+        await RecoverAsync(_peer.Clock.GetUtcNow(), Contracts.V1.UploadKind.Ruled);
+        Assert.Equal([Self], Claim!.Allocations);
+        Assert.Equal(new(1, 1), Claim.Options.Replication);
+    }
+
     [Theory]
     [InlineData(false, false)]
     [InlineData(false, true)]
@@ -83,11 +92,11 @@ public sealed class UploadRecoveryTests : IAsyncLifetime
             await _peer.UnpinAsync(1);
     }
 
-    private async Task RecoverAsync(DateTimeOffset arrival)
+    private async Task RecoverAsync(DateTimeOffset arrival, Contracts.V1.UploadKind kind = default)
     {
         _peer.Clock.Advance(Hour);
         var request = new Contracts.V1.RecoverUploadsRequest { Sender = Id(9).ToByteString() };
-        request.Uploads.Add([new() { Root = Cid(1).ToByteString(), ArrivalUnixMillis = arrival.ToUnixTimeMilliseconds() }]);
+        request.Uploads.Add([new() { Root = Cid(1).ToByteString(), ArrivalUnixMillis = arrival.ToUnixTimeMilliseconds(), Kind = kind }]);
         Assert.Empty((await _peer.Get<UploadRecoverer>().RecoverAsync(request, default)).Unsettled);
     }
 }

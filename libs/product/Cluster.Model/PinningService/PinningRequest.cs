@@ -27,6 +27,7 @@ public sealed record PinningRequest
     private const string FirstTimeKey = "since";
     private const string HandedOverKey = "handed";
     private const string HandoverTimeKey = "handed-at";
+    private const string NamingTimeKey = "named-at";
 
     private static readonly long MaxMilliseconds = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
@@ -95,6 +96,9 @@ public sealed record PinningRequest
     /// <summary>The time of that handover in milliseconds since 1970; 0 if it is not recorded.</summary>
     public long HandoverMilliseconds { get; init; }
 
+    /// <summary>The Unix time at which the owner has last renamed the request by a pin or an upload; 0 if never.</summary>
+    public long NamedSeconds { get; init; }
+
     /// <summary>The time at which the owner has made or received the request; null after a handover without a recorded time.</summary>
     public DateTimeOffset? OwnedSince => IsHandedOver && HandoverMilliseconds == 0
         ? null
@@ -147,6 +151,7 @@ public sealed record PinningRequest
                 FirstMicroseconds = Math.Max(0, ReadNumber(metadata, FirstTimeKey)),
                 IsHandedOver = metadata.ContainsKey(HandedOverKey),
                 HandoverMilliseconds = Math.Max(0, ReadNumber(metadata, HandoverTimeKey)),
+                NamedSeconds = Math.Max(0, ReadNumber(metadata, NamingTimeKey)),
                 Failure = metadata.GetValueOrDefault(FailureKey, string.Empty),
                 Lineage = Lineage.Parse(metadata.GetValueOrDefault(LineageKey)),
                 Next = NextVersions.Parse(metadata.GetValueOrDefault(NextKey)),
@@ -229,6 +234,8 @@ public sealed record PinningRequest
             yield return new(HandedOverKey, "1");
         if (HandoverMilliseconds > 0)
             yield return new(HandoverTimeKey, HandoverMilliseconds.ToString(CultureInfo.InvariantCulture));
+        if (NamedSeconds > 0)
+            yield return new(NamingTimeKey, NamedSeconds.ToString(CultureInfo.InvariantCulture));
         if (Failure.Length == 0)
             yield break;
         yield return new(FailureKey, Failure);

@@ -34,7 +34,7 @@ internal sealed class UploadRouter(
         var isLocal = request.Local && !draining.Contains(local);
         var ruled = planner.CheckUpload(pin, isLocal ? local : null, request.Sharded);
         var factors = planner.GetFactors(ruled);
-        var response = new V1.BlockAllocateResponse { ReplicationFactorMin = factors.Minimum };
+        var response = new V1.BlockAllocateResponse { ReplicationFactorMin = factors.Minimum, HasRule = planner.HasRule(ruled) };
         response.Draining = draining.Contains(local);
         response.BaseRule = planner.FindBaseRule(pin.Options)?.ToMessage();
         response.IsNameUsed = pin.Options is { Name.Length: > 0, HasDefaultName: false } && operations.IsNameUsed(scope, pin.Options.Name);
@@ -47,7 +47,7 @@ internal sealed class UploadRouter(
             response.FullQuota = GrpcErrors.ItemOf(full, NullLogger.Instance);
 
         // The contacted peer would otherwise take the place of any holder, beside one that shares its tag.
-        var preferred = isLocal && planner.HasRule(ruled) ? [local] : request.Preferred.Select(IdentifierMapper.ToPeerId).ToList();
+        var preferred = isLocal && response.HasRule ? [local] : request.Preferred.Select(IdentifierMapper.ToPeerId).ToList();
         if (preferred.Count > 0 && pin.Options.UserAllocations is not { Count: > 0 })
             pin = pin with { Options = pin.Options with { UserAllocations = preferred } };
         var excluded = request.Excluded.Select(IdentifierMapper.ToPeerId).Union(draining).ToArray();

@@ -123,11 +123,12 @@ internal sealed class FolderApiService(
         var (page, hasMore) = TakePage(messages, request.PageSize);
         var roots = start == 0 ? history.Versions.Select(static version => version.Cid).ToHashSet() : null;
         var others = roots is null ? [] : FolderNames.ListPins(snapshot, history.Key).Where(pin => !roots.Contains(pin.Cid));
+        others = others.OrderByDescending(pin => FolderNames.GetOrderTime(snapshot, history.Key.Owner, pin));
         return new()
         {
             Folder = history.ToMessage(snapshot),
             Versions = { page },
-            OtherPins = { others.OrderByDescending(pin => pin.OrderTime).Take(ApiLimits.MaxBatchSize).Select(pin => $"{pin.Cid}") },
+            OtherPins = { others.Take(ApiLimits.MaxBatchSize).Select(pin => $"{pin.Cid}") },
             NextPageToken = hasMore ? page[^1].Id : "",
         };
     }

@@ -46,7 +46,8 @@ internal sealed partial class VersionCommitter
 
         // Without a history, the name has meant its newest pin until this one came.
         var earlier = history is not null ? null
-            : FolderNames.ListPins(snapshot, folder).Where(pin => pin.Cid != root).MaxBy(static pin => pin.OrderTime);
+            : FolderNames.ListPins(snapshot, folder).Where(pin => pin.Cid != root)
+                .MaxBy(pin => FolderNames.GetOrderTime(snapshot, folder.Owner, pin));
         if (effect == V1.AddEffect.CreatesFolder && (earlier is not null || FolderNames.HasPinnedVersion(snapshot, history)))
         {
             write.Release(root);

@@ -53,6 +53,10 @@ internal static class VersionPins
         var metadata = Metadata.From(KeepingRule.ListLabels(own ?? PinOptions.Default).Concat(rule));
         options = options with { Metadata = metadata.Count > 0 ? metadata : null };
 
+        // A pin that the folder has never asked for says nothing about its life.
+        if (own is null && earlier.Options.Name.Length > 0 && EndingRule.HasLostPin(snapshot, folder, earlier.Cid))
+            return options with { ExpireAt = GoTime.Zero };
+
         // A pin add under another name may have weakened the pin, and says nothing about the folder. One without a name may mean it.
         if (own is null || earlier.Options.Name.Length == 0)
             return options;

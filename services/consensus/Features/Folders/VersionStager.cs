@@ -58,8 +58,8 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
                 batch.Add(scope, await pins.PlanAsync(intent, cancellationToken), Tracing.CurrentContext);
             }
 
-            // The change waits for the copies of the folder, so a borrowed pin needs its factors now. The full life can wait.
-            var isWeaker = existing is not null && HasLowerFactors(existing.Options, pin.Options);
+            // The change waits for the copies of the folder, so a borrowed pin needs its factors and its holders now, but not its life.
+            var isWeaker = existing is not null && (HasLowerFactors(existing.Options, pin.Options) || LacksHolders(snapshot.Find(root)!));
             if (isWeaker)
             {
                 var raised = Pin.WithOptions(root, await staged.ShortenAsync(scope, pin.Options, cancellationToken));
@@ -79,6 +79,8 @@ internal sealed class VersionStager(PinStore state, PinOperations pins, SourceHa
 
     private static bool HasLowerFactors(PinOptions own, PinOptions wanted) =>
         KeepingRule.KeepFactors(wanted.Replication, own.Replication) != own.Replication;
+
+    private static bool LacksHolders(Pin shown) => !shown.IsOnAllPeers && shown.Allocations?.Count < shown.Options.Replication.Minimum;
 
     /// <summary>Returns the credit for the pins that the commit of a user's change will end.</summary>
     private static QuotaCredit GetCredit(StateSnapshot snapshot, FolderKey folder, V1.StageVersionRequest request)

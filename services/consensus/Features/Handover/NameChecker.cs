@@ -69,7 +69,8 @@ internal sealed class NameChecker(ClusterBlockReader blocks)
 
         // A CID that the receiver has already adds no pin with this name.
         var arriving = FolderNames.ListPins(snapshot, new(terms.Giver, name))
-            .Where(pin => snapshot.Owned.FindNewest(terms.Receiver, pin.Cid) is null).MaxBy(static pin => pin.OrderTime);
+            .Where(pin => snapshot.Owned.FindNewest(terms.Receiver, pin.Cid) is null)
+            .MaxBy(pin => FolderNames.GetOrderTime(snapshot, terms.Giver, pin));
         if (arriving is null)
             return null;
         if (snapshot.Folders.Find(target) is not null)

@@ -17,6 +17,8 @@ namespace Cluster.Consensus.Pinning;
 /// </remarks>
 internal static class EndingRule
 {
+    private const int MaxRestoreMarks = 128;
+
     /// <summary>Returns whether the label of a pin is a name of its own, and not just that of a folder whose version has the pin.</summary>
     /// <remarks>A pin keeps the label of a version that has ended for as long as another folder needs it, but not for longer.</remarks>
     public static bool HasOwnLabel(StateSnapshot snapshot, string owner, Pin claim) =>
@@ -41,6 +43,11 @@ internal static class EndingRule
             ? [.. versions.DistinctBy(static version => version.Folder)]
             : [];
     }
+
+    /// <summary>Returns whether a folder has versions with a CID, and they had lost their pin before the present one.</summary>
+    public static bool HasLostPin(StateSnapshot snapshot, FolderKey folder, Cid cid) =>
+        snapshot.Folders.ListKeepers(folder.Owner, cid).Any(version => version.Folder == folder)
+        && !ListNeeding(snapshot, folder.Owner, cid).Exists(version => version.Folder == folder);
 
     /// <summary>Refuses an unpin that is not forced, if it would take a version from a folder that the caller may not mean.</summary>
     /// <exception cref="ClusterException">It would.</exception>
@@ -68,12 +75,24 @@ internal static class EndingRule
         return [StateOperation.Put(relabeled), StateOperation.Review(shown.Cid)];
     }
 
+    /// <summary>
+    /// Plans the marks by which the versions of a CID need the administrators' pin again that some operations restore. Unlike a restored
+    /// request, that pin is kept only since its restore, so they would count as older than it.
+    /// </summary>
+    public static IEnumerable<StateOperation> PlanRestoreMarks(FolderCatalog folders, Cid cid, IEnumerable<StateOperation> restore) =>
+        from operation in restore
+        where operation is { Kind: StateOperationKind.Pin, Pin.Type: PinType.Data } && operation.Cid == cid
+        let since = operation.Pin!.KeptSince.UnixSeconds
+        from version in folders.ListKeepers("", cid).OrderByDescending(static each => each.Created).Take(MaxRestoreMarks)
+        where version.RestoredSeconds < since
+        select StateOperation.Put((version with { RestoredSeconds = since }).ToPin());
+
     private static bool IsHead(StateSnapshot snapshot, FolderVersion version) =>
         snapshot.Folders.Histories[version.Folder].Heads.Contains(version);
 
     /// <summary>
     /// Lists the versions that need a pin, the heads first. An unpin or an expiry leaves the records as they are, so a version that is
-    /// older than the pin has lost its own. It has no part in the later pin, unless that has the name of its folder, as after a restore.
+    /// older than the pin has lost its own. It has no part in the later pin, unless that was restored or has the name of its folder.
     /// </summary>
     private static List<FolderVersion> ListNeeding(StateSnapshot snapshot, string owner, Cid cid)
     {
@@ -83,7 +102,8 @@ internal static class EndingRule
         return
         [
             .. snapshot.Folders.ListKeepers(owner, cid)
-                .Where(version => version.Created.ToUnixTimeSeconds() >= since || version.Folder.Name == claim.Options.Name)
+                .Where(version => Math.Max(version.Created.ToUnixTimeSeconds(), version.RestoredSeconds) >= since
+                    || version.Folder.Name == claim.Options.Name)
                 .OrderByDescending(version => IsHead(snapshot, version)).ThenByDescending(static version => version.Number),
         ];
     }

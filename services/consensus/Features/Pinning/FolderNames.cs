@@ -59,7 +59,7 @@ internal static class FolderNames
         // After all versions were unpinned, the name is free for a later pin. An earlier one would set the folder back.
         var since = recorded?.Versions[0].Created.ToUnixTimeSeconds() ?? long.MinValue;
         if (FindNewestPin(snapshot, key) is not { } pin
-            || pin.OrderTime < since || recorded?.Versions.Any(version => version.Cid == pin.Cid) == true)
+            || GetOrderTime(snapshot, key.Owner, pin) < since || recorded?.Versions.Any(version => version.Cid == pin.Cid) == true)
         {
             return recorded;
         }
@@ -117,7 +117,11 @@ internal static class FolderNames
 
     /// <summary>Returns the pin that a name means as long as it has no history; null if there is none.</summary>
     public static Pin? FindNewestPin(StateSnapshot snapshot, FolderKey key) =>
-        ListPins(snapshot, key).MaxBy(static claim => claim.OrderTime);
+        ListPins(snapshot, key).MaxBy(claim => GetOrderTime(snapshot, key.Owner, claim));
+
+    /// <summary>Returns the time that orders the pins of one name. A request keeps its timestamp when it gets another name.</summary>
+    public static long GetOrderTime(StateSnapshot snapshot, string owner, Pin claim) =>
+        Math.Max(claim.OrderTime, owner.Length == 0 ? 0 : snapshot.Owned.FindNewest(owner, claim.Cid)?.NamedSeconds ?? 0);
 
     public static ClusterException CreateUnpinnedError(FolderVersion version) => new(
         ClusterErrorKind.FailedPrecondition,

@@ -72,7 +72,11 @@ public sealed class OwnedPinPlanner
         // A write that only borrows a request which is about to expire must not make its name mean that content again.
         if (!continues && live is not null && pin.Options.Name != asked.Name && IsBehindNamesake(old!, live))
             id = PinningRequestId.Create(old!.Id.Microseconds + 1);
-        var request = CreateRequest(owner, id, pin, uploadedBytes ?? 0);
+
+        // A namesake that has been removed can be restored with its date, and must not take the name back.
+        var isRenamed = continues && takesName && pin.Options.Name != old!.Name;
+        var namedSeconds = isRenamed ? _planner.TimeProvider.GetUtcNow().ToUnixTimeSeconds() : old?.NamedSeconds ?? 0;
+        var request = CreateRequest(owner, id, pin, uploadedBytes ?? 0) with { NamedSeconds = namedSeconds };
 
         // The user may unpin the source of an update at once. Its blocks are needed until the new version is whole, and count as long.
         var keepsSource = source is not null && source.Cid != pin.Cid && !(continues && IsKeptFor(request, source.Cid));

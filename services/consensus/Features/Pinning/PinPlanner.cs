@@ -92,6 +92,10 @@ public sealed partial class PinPlanner(
         if (existing is not null)
             pin = factors == existing.Options.Replication ? pin with { Allocations = existing.Allocations, LeavingPeers = existing.LeavingPeers } : pin with { Allocations = [] };
         pin = Plan(KeepRule(pin, given: null, existing), existing, RequestTally.Empty);
+
+        // A pin that has come back beside older requests has their factors, but holders only for those of its own write.
+        if (existing is not null && pin.Allocations?.Count < factors.Minimum)
+            pin = TryPlace(pin, existing) ?? pin;
         LogPinning(pin);
         return pin;
     }

@@ -94,6 +94,9 @@ public sealed class UploadRecoverer(
             return ClaimRule.WithPlacement(pin with { Options = lasting }, present);
         }
 
+        // Its rule is lost with its record, so this peer is the only one that is known to be allowed.
+        if (upload.Kind == V1.UploadKind.Ruled)
+            return pin with { Options = labels with { Replication = new(1, 1) }, Allocations = [local.Id], HasUserAllocations = true };
         if (upload.Kind == V1.UploadKind.Shard)
             pin = pin with { Type = PinType.Shard, MaxDepth = 1 };
         if (pin.IsOnAllPeers)

@@ -166,7 +166,9 @@ internal sealed class PinUpload(
         var coverage = isRecursive && _completeness.IsWhole(roots) ? Coverage.Whole
             : request.Sources is not null ? Coverage.Delta
             : Coverage.Part;
-        var kind = pin.Type == PinType.Data ? UploadKind.Unspecified : UploadKind.Shard;
+        var kind = pin.Type != PinType.Data ? UploadKind.Shard
+            : Model.PlacementKeys.AreIn(pin.Options.ToModel().Metadata) ? UploadKind.Ruled
+            : UploadKind.Unspecified;
         return _session.StoreAsync(roots, coverage, kind, cancellationToken);
     }
 }

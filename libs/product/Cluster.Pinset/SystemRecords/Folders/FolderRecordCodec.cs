@@ -53,6 +53,7 @@ public static class FolderRecordCodec
             ("waspinned", version.IsKept ? 1 : 0),
             ("kept", version.IsKept ? 1 : 0),
             .. ListSizeFields(version),
+            .. ListRestoreFields(version),
         ]);
 
     /// <summary>A peer of 2.5.0 would end what the calendar rules keep, so it sees no limit at all in a record that has them.</summary>
@@ -86,6 +87,7 @@ public static class FolderRecordCodec
                 IsDropped = ReadText(pin, "dropped") == "1",
                 IsKept = ReadMark(pin),
                 AddedBytes = ReadNumber(pin, "added", 0, long.MaxValue),
+                RestoredSeconds = ReadNumber(pin, "restored", 0, long.MaxValue) ?? 0,
             }
             : null;
 
@@ -113,6 +115,9 @@ public static class FolderRecordCodec
 
     private static (string, IConvertible)[] ListSizeFields(FolderVersion version) =>
         version.AddedBytes is { } bytes ? [("added", bytes)] : [];
+
+    private static (string, IConvertible)[] ListRestoreFields(FolderVersion version) =>
+        version.RestoredSeconds > 0 ? [("restored", version.RestoredSeconds)] : [];
 
     private static (string, IConvertible)[] ListPushFields(FolderVersion version) =>
         version.PushSource.Length == 0 ? [] : [("source", version.PushSource)];

@@ -49,6 +49,9 @@ public sealed record FolderVersion(FolderKey Folder, string Id, Cid Cid, FolderV
 
     public DateTimeOffset Created { get; init; }
 
+    /// <summary>The Unix time at which a restore has last brought its pin back; 0 if none has.</summary>
+    public long RestoredSeconds { get; init; }
+
     public string Message { get; init; } = string.Empty;
 
     /// <summary>Whether it has ended. It then no longer protects its CID, which another version may have pinned again.</summary>

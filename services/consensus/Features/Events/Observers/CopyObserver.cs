@@ -40,7 +40,7 @@ internal sealed class CopyObserver(
     private static readonly TimeSpan ProgressTtl = TimeSpan.FromDays(1);
 
     private readonly PinStore _state = consensus.State;
-    private readonly FailureSchedule _schedule = new(timeProvider);
+    private readonly FailureSchedule _schedule = new(failures.CountPeers, timeProvider);
     private TimeSpan _scanAt = timeProvider.GetElapsedTime(0) + MoveStarter.StartDelay;
     private JournalPosition? _position;
     private ulong _countedSequence;

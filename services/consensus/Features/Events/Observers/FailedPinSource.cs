@@ -15,6 +15,8 @@ internal sealed class FailedPinSource(
 {
     private const int MaxPinsPerPeer = 10_000;
 
+    public int CountPeers() => placement.GetLivePeers().Count;
+
     public async Task<(IReadOnlyCollection<Cid> Failed, bool IsBusy)> ReadAsync(CancellationToken cancellationToken)
     {
         // Other peers report nothing to a follower.

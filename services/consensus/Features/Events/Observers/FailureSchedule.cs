@@ -4,10 +4,13 @@ namespace Cluster.Consensus.Events;
 /// Decides when to look for failed pins while no client reads the events about copies. A pin fails only after it has changed and while a
 /// peer works on it, so an idle cluster is asked nothing. Does no I/O. Not thread-safe.
 /// </summary>
-internal sealed class FailureSchedule(TimeProvider timeProvider)
+internal sealed class FailureSchedule(Func<int> countPeers, TimeProvider timeProvider)
 {
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Every peer asks all others in a look, so the interval grows with the cluster, and the messages of a peer do not.</summary>
+    private static readonly TimeSpan IntervalPerPeer = TimeSpan.FromSeconds(1);
 
     /// <summary>A change may take this long to reach the queue of its holder.</summary>
     private static readonly TimeSpan ArrivalTimeout = TimeSpan.FromSeconds(30);
@@ -32,7 +35,7 @@ internal sealed class FailureSchedule(TimeProvider timeProvider)
             return;
         Sequence = sequence;
         _changedAt = Now;
-        _dueAt ??= Now + MinInterval;
+        _dueAt ??= Now + Stretch(MinInterval);
     }
 
     /// <summary>Plans the look after one that has just ended.</summary>
@@ -42,6 +45,8 @@ internal sealed class FailureSchedule(TimeProvider timeProvider)
     {
         var age = Now - _changedAt;
         var interval = TimeSpan.FromTicks(Math.Clamp(age.Ticks / 4, MinInterval.Ticks, MaxInterval.Ticks));
-        _dueAt = isBusy || age < ArrivalTimeout ? Now + interval + minPause : null;
+        _dueAt = isBusy || age < ArrivalTimeout ? Now + Stretch(interval) + minPause : null;
     }
+
+    private TimeSpan Stretch(TimeSpan interval) => new(Math.Max(interval.Ticks, IntervalPerPeer.Ticks * countPeers()));
 }

@@ -35,8 +35,8 @@ internal sealed class IntentPlanner(
                 new(PlanHidden(intent.Scope.Owner ?? "", requests.CreateId(), intent.Root, piece.Key.Cid, piece.Bytes, charge: null)),
             IntentPurpose.SiteVersion(var site, var id) =>
                 new(PlanHidden(site.Owner, id, intent.Root, site.RecordCid, derivation.UploadedBytes ?? 0, derivation.Charge)),
-            IntentPurpose.Undo undo => new(PlanUndo(intent.Scope, intent.Root, undo)),
-            IntentPurpose.Restore restore => new(KeepReceivers(new(intent.Root, restore.Claims), intent.Root.Allocations)),
+            IntentPurpose.Undo undo => new(MarkRestored(PlanUndo(intent.Scope, intent.Root, undo))),
+            IntentPurpose.Restore restore => new(MarkRestored(KeepReceivers(new(intent.Root, restore.Claims), intent.Root.Allocations))),
         };
     }
 
@@ -234,6 +234,9 @@ internal sealed class IntentPlanner(
         };
         return requests.Plan(request, root, state.Find(root.Cid), oldVersion: null);
     }
+
+    private PlannedWrite MarkRestored(PlannedWrite write) =>
+        write.Append([.. EndingRule.PlanRestoreMarks(state.Folders.Current, write.Pin.Cid, write.Operations)]);
 
     /// <summary>Only the role <c>pin</c> is held to its limits.</summary>
     private PlannedWrite PlanUndo(PinScope scope, Pin root, IntentPurpose.Undo undo)

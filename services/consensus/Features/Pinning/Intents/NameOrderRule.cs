@@ -16,7 +16,8 @@ internal static class NameOrderRule
     /// <summary>Returns whether a name means another pin of an owner than this one, or may do so.</summary>
     public static bool IsBehind(StateSnapshot snapshot, string owner, string name, Pin pin) =>
         name.Length > 0 && FolderNames.ListPins(snapshot, new FolderKey(owner, name)).Take(MaxNamesakes)
-            .Any(other => other.Cid != pin.Cid && other.OrderTime >= pin.OrderTime);
+            .Any(other => other.Cid != pin.Cid
+                && FolderNames.GetOrderTime(snapshot, owner, other) >= FolderNames.GetOrderTime(snapshot, owner, pin));
 
     /// <summary>Returns the administrator's claim after a write that has not asked for its name, with a date that takes no name.</summary>
     public static Pin KeepPlace(StateSnapshot snapshot, Pin claim) =>
