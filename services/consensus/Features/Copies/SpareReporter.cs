@@ -94,7 +94,7 @@ internal sealed class SpareReporter(
         }
     }
 
-    private SpareGroup DescribeOrphaned(List<V1.PinInfo> pins, long cidBytes) => new()
+    private static SpareGroup DescribeOrphaned(List<V1.PinInfo> pins, long cidBytes) => new()
     {
         Reason = SpareReason.LostRecord,
         Command = SpaceUseText.PinCommand,
