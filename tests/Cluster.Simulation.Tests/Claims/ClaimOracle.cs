@@ -93,7 +93,7 @@ internal sealed class ClaimOracle(Cid unavailable, TimeProvider clock)
         bool MayLast(Told version) => version.Until > now && (version.Successor is not { } key || IsAwaitedByOthers(key)
             || versions[key].Any(next => next.Successor is null ? MayLackCopies(next) : MayLast(next)));
 
-        // The holders keep an old version for as long as anybody waits for the content that was to follow it.
+        // The holders keep an old version while any request waits for the content of its successor.
         bool IsAwaitedByOthers(string successor) => told.Exists(each => each.Key == successor && each.Content == unavailable)
             && versions.Any(wish => wish.Any(each => each.Content == unavailable && each.Successor is null));
 

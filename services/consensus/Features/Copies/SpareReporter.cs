@@ -53,12 +53,12 @@ internal sealed class SpareReporter(
                 ? await RequestAsync(peer.Key, request, cancellationToken)
                 : new PeerSpareCopies { Error = "it sends no pings" };
             report.Peer = peer.Value;
-            if (report.Error.Length == 0 && !consensus.IsTrusted(peer.Key)
-                && await unreported.FindOrphanedAsync(peer.Key, cancellationToken) is [_, ..] orphaned)
-            {
+            var mayHaveOrphans = report.Error.Length == 0 && !consensus.IsTrusted(peer.Key);
+            var orphaned = mayHaveOrphans ? await unreported.FindOrphanedAsync(peer.Key, cancellationToken) : [];
+            if (orphaned is null)
+                report.Error = "it has changes that the trusted peers lack, and has not listed its pins";
+            else if (orphaned.Count > 0)
                 report.Groups.Add(DescribeOrphaned(orphaned, request.CidBytes));
-            }
-
             foreach (var group in report.Groups.Append(report.Garbage).OfType<SpareGroup>())
             {
                 advice.Correct(group, Ipld.Cid.TryParse(group.AwaitedCid, out var cid, out _) ? consensus.State.Find(cid) : null);

@@ -37,10 +37,10 @@ public sealed class UnreportedUploads(
         static V1.BeginCheckResponse.Types.Upload ToLostUpload(V1.PinInfo pin) => new() { Cid = pin.Cid, IsLost = true };
     }
 
-    /// <summary>Returns the <see cref="OrphanedPins"/> of a follower that answers.</summary>
-    public async Task<List<V1.PinInfo>> FindOrphanedAsync(PeerId follower, CancellationToken cancellationToken) =>
+    /// <summary>Returns the <see cref="OrphanedPins"/> of a follower that answers; null if it has failed to list them.</summary>
+    public async Task<List<V1.PinInfo>?> FindOrphanedAsync(PeerId follower, CancellationToken cancellationToken) =>
         (await calls.CallAsync(follower, Method, new(), cancellationToken)).Value is { } response
-            ? await orphans.FindAsync(follower, response.FollowerPosition, cancellationToken) ?? []
+            ? await orphans.FindAsync(follower, response.FollowerPosition, cancellationToken)
             : [];
 
     /// <inheritdoc/>
